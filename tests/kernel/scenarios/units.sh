@@ -121,6 +121,45 @@ equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
 check "detach" ctl unit detach "$iqn" 4
 settle
 
+# udev works off the events of a device that has ended, and stands still before the first one of this kind.
+hold_at() { # ACTION
+	echo "KERNEL==\"dm-*\", ACTION==\"$1\", PROGRAM=\"/usr/bin/flock $work/gate /bin/true\"" >/etc/udev/rules.d/01-gate.rules
+	exec {gate}>"$work/gate"
+	flock "$gate"
+	udevadm control --reload --start-exec-queue
+	check "udev has come to the event $1" wait_until 60 grep -q -- '-> FLOCK' /proc/locks
+}
+go_on() {
+	flock -u "$gate"
+	exec {gate}>&-
+	rm /etc/udev/rules.d/01-gate.rules
+	udevadm control --reload
+	settle
+}
+
+# A map that lived for so short a time that udev meets it after the next one is made. From its events udev makes the
+# link of the next one, before it writes its database; and removes it again.
+udevadm control --stop-exec-queue
+for step in first second; do
+	ctl unit attach "$iqn" 4 --within 2m >"$work/out" 2>&1 &
+	check "the $step map is made" wait_until 60 has_active "${node##*/}" 2
+	[ $step = second ] || check "detach" ctl unit detach "$iqn" 4
+done
+hold_at change
+ln -s "../dm-$(dmsetup info -c --noheadings -o minor "${node##*/}")" "$node"
+refused "a link from the events of an earlier map is not printed" "pathctl:" 1 ctl unit attach "$iqn" 4 --within 3s
+go_on
+equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
+settle
+
+# The event of a path brings the map's name along. By now that may be another device's, and the number another unit's.
+udevadm control --stop-exec-queue
+dmsetup message "${node##*/}" 0 "fail_path $(dmsetup table "${node##*/}" | grep -o -m1 ' 8:[0-9]*' | head -n 1)"
+check "detach" ctl unit detach "$iqn" 4
+hold_at remove
+equals "late events of a map that has ended claim no name" "$(find /dev/mapper /dev/disk -lname '*/dm-*')" ""
+go_on
+
 # ---- without a path ----
 
 node=$(ctl unit attach "$iqn" 4)
