@@ -11,6 +11,9 @@ portal=127.0.0.1:${tgt_ports[0]}
 start_pathd - <<CONF
 [chap]
 required = yes
+[session]
+login-timeout = 300000
+response-timeout = 300000
 CONF
 refused "a portal answers" "^$portal answers in [0-9.]+ ms, from 127.0.0.1:[0-9]+" 0 ctl ping "$portal"
 refused "several times" "2 of 2 answered" 0 ctl ping "$portal" --count 2
@@ -24,7 +27,7 @@ tgt --op bind --mode account --user bob
 refused "a refusal is an answer" "answers in .* it refuses a discovery without a secret" 0 ctl ping "$portal"
 
 kill -STOP "$tgtd_pid"
-refused "who does not wait is told" "did not answer" 1 ctl ping "$portal" --timeout 1
+refused "who does not wait is told that pathd goes on" "still at it after 3 seconds" 1 ctl ping "$portal" --timeout 3
 end_pathd # with this one under way
 start_pathd - <<CONF
 [session]

@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/array.h"
+
 #include "pathd/cause.h"
 
 #include "context.h"
@@ -14,6 +16,7 @@
 
 #define INTERFACE "org.pathd."
 #define SERVICE "org.varlink.service."
+#define ALIVE_WITHIN_S 3u /* our limit: for an answer that needs no target and no disk */
 
 static void say(struct context *context, const char *hint, const char *format, va_list arguments)
 {
@@ -111,6 +114,31 @@ static int errno_of(const char *error, struct json_object *parameters)
 	return (int)number_of(parameters, "code");
 }
 
+static bool answers_others(const struct context *context)
+{
+	struct json_object *answer = NULL;
+	struct client *client = NULL;
+	struct fault fault = { 0 };
+	const int timeout_ms = (int)MIN_OF(context->timeout_s, ALIVE_WITHIN_S) * 1000;
+	const bool answers = client_open(context->socket_path, timeout_ms, &client, &fault) == 0 &&
+			     client_send(client, SERVICE "GetInfo", NULL, false, &fault) == 0 &&
+			     client_receive(client, timeout_ms, &answer, &fault) == 0;
+
+	json_object_put(answer);
+	client_close(client);
+	return answers;
+}
+
+/* A login to a thousand units takes its time: that is no daemon that hangs, and no login that failed. */
+static enum status complain_about_silence(struct context *context, const struct fault *fault)
+{
+	if (fault->code != -ETIMEDOUT || !answers_others(context))
+		return complain_about_connection(context, fault);
+	context->error = ETIMEDOUT;
+	return complain(context, "`pathctl status` shows how far it is; --timeout SECONDS waits longer",
+			"pathd is still at it after %u seconds, and may yet do it", context->timeout_s);
+}
+
 /* One answer; *parameters is put by the caller. */
 static enum status receive(struct context *context, int timeout_ms, struct json_object **parameters,
 			   bool *continues)
@@ -121,7 +149,7 @@ static enum status receive(struct context *context, int timeout_ms, struct json_
 	enum status status = STATUS_DONE;
 
 	if (client_receive(context->client, timeout_ms, &answer, &fault) < 0)
-		return complain_about_connection(context, &fault);
+		return complain_about_silence(context, &fault);
 	error = text_of(answer, "error");
 	*parameters = json_object_get(member_of(answer, "parameters"));
 	*continues = flag_of(answer, "continues");

@@ -161,7 +161,7 @@ detach() { # N
 	pid=${pathd_pid:-$multipathd_pid}
 	start_looking maps "$1" 2
 	from=$(epoch_ms)
-	log_in 2 >&2
+	log_in 2 --timeout 3600 >&2
 	looked_for maps "$from" || exit 1
 	settle 900
 	cpu_ms=$(daemon_cpu_ms) from=$(epoch_ms)
