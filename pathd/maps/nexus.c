@@ -76,6 +76,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	list_init(&nexus->paths);
 	list_init(&nexus->waiting);
 	list_init(&nexus->checks.waiting);
+	list_init(&nexus->rechecks.waiting);
 	list_init(&nexus->settled);
 	list_init(&nexus->left_out.units);
 	hash_init(&nexus->paths_by_lun);
@@ -261,8 +262,8 @@ void nexus_take_down(struct nexus *nexus)
 	}
 	list_remove(&nexus->settled);
 	nexus->probes_running = 0;
-	nexus->checks.out = 0;
-	nexus->checks.unanswered = 0;
+	nexus->checks.out = nexus->checks.unanswered = 0;
+	nexus->rechecks.out = nexus->rechecks.unanswered = 0;
 	end_rescan(nexus, NULL, &(struct fault){ .code = -ENOTCONN, .text = "the connection has ended" });
 }
 

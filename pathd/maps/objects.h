@@ -97,6 +97,7 @@ struct nexus {
 	struct list settled; /* in manager->settled_nexuses: all its units are known, news of this turn */
 	unsigned int probes_running;
 	struct check_line checks;
+	struct check_line rechecks; /* of paths that have failed for want of an answer */
 	uint64_t doubts; /* of its target, as the plane told last; see plane.h */
 	bool doubted;    /* its paths are to be asked at the end of this turn, */
 	bool ask_again;  /* and once more when the listen timer fires */

@@ -26,6 +26,7 @@ struct questions {
 	struct question ready;
 	struct question page_83, page_80; /* of those that the unit had before */
 	size_t out;                       /* not answered yet */
+	bool is_recheck;                  /* they have their turn in that line */
 	uint64_t sent_us;
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
 	uint8_t data_80[SERIAL_BYTES];
@@ -141,10 +142,22 @@ static void give_turns(struct check_line *line)
 	}
 }
 
+static struct check_line *line_of(struct nexus *nexus, const struct task *task)
+{
+	return task->questions->is_recheck ? &nexus->rechecks : &nexus->checks;
+}
+
+/* Units that hang are asked again and again, and keep each turn to its end: not in front of the others. */
 static void await_turn(struct task *task)
 {
-	list_append(&task->nexus->checks.waiting, &task->in_line);
-	give_turns(&task->nexus->checks);
+	const struct dsm_rule *failed_by = task->path->dsm.rule;
+	struct check_line *line;
+
+	task->questions->is_recheck = !dsm_path_in_service(&task->path->dsm) && failed_by &&
+				      failed_by->transport == DSM_TRANSPORT_TIMEOUT;
+	line = line_of(task->nexus, task);
+	list_append(&line->waiting, &task->in_line);
+	give_turns(line);
 }
 
 /* Also of an orphan: its questions have been in the way until now. */
@@ -155,7 +168,7 @@ static void end_turn(const struct task *task)
 
 	if (!nexus || nexus->number != task->number)
 		return;
-	line = &nexus->checks;
+	line = line_of(nexus, task);
 	line->out--;
 	if (task->questions->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
 		line->unanswered++;

@@ -68,7 +68,7 @@ struct task {
 	struct dsm_attempts attempts;
 	unsigned int rounds;         /* of a check: how often a doubt came meanwhile */
 	struct questions *questions; /* of a check */
-	struct list in_line;         /* of a check: in nexus->checks.waiting, or by itself */
+	struct list in_line;         /* of a check: in a check_line of its nexus, or by itself */
 	struct plane_command command;
 	struct task_room *room;
 	uint64_t *luns; /* of a scan: what it finds */

@@ -400,6 +400,8 @@ static int on_turn(sd_event_source *source, void *owner)
 	struct rig_kernel *kernel = &the_rig->kernel;
 	const struct fault in_use = { .code = -EBUSY, .text = "something has it open" };
 
+	if (kernel->removals_hang)
+		return 0;
 	for (size_t i = 0; i < kernel->removal_count; i++) {
 		if (rig_map_by_id(the_rig, kernel->removals[i]))
 			the_rig->events->map_kept(the_rig->manager, kernel->removals[i], &in_use);

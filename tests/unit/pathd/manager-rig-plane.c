@@ -209,7 +209,7 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		length = report_luns(rig, is_shown(rig, session), data);
 		session->attention_due &= !rig->lists_end_attentions;
 		rig->lists++;
-	} else if (session->deaf) {
+	} else if (session->deaf || (unit && unit->timed_out)) {
 		result->outcome = PLANE_OUTCOME_TIMEOUT;
 		return;
 	} else if (!unit) {
@@ -262,6 +262,12 @@ static void run_command(struct rig *rig, struct plane_command *command,
 			return;
 		}
 		length = 512;
+	} else if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10) {
+		if (rig->foreign & 1U << command->session_id)
+			sense(result, 5, 0x94, 1);
+		else
+			rig->flushes++;
+		return;
 	} else if (command->cdb[0] != SCSI_TEST_UNIT_READY) {
 		sense(result, 5, 0x20, 0);
 		return;
@@ -426,11 +432,18 @@ static void session_doubt(struct plane *plane, uint32_t session_id)
 
 static void execute(struct plane *plane, struct plane_command *command)
 {
-	const struct rig_unit *unit = unit_at(plane->rig, command->lun);
+	struct rig_unit *unit = unit_at(plane->rig, command->lun);
 	struct pending_command *pending;
 
-	if (unit && (unit->silent || (unit->stuck && command->ordered)))
+	if (unit && (unit->silent || (unit->stuck && command->ordered))) {
+		unit->ignored++;
 		return;
+	}
+	if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 &&
+	    (plane->rig->flushes_hang & 1U << command->session_id)) {
+		plane->rig->flushes_out |= 1U << command->session_id;
+		return;
+	}
 	if (plane->rig->reads_wait && command->cdb[0] == SCSI_READ_16)
 		return;
 	pending = calloc(1, sizeof(*pending));

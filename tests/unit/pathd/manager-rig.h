@@ -71,6 +71,8 @@ struct rig_unit {
 	const char *product; /* of 16 characters; NULL: RIG DISK */
 	uint8_t attention_asc, attention_ascq; /* next command of each session gets it; 0: none */
 	unsigned int busy_pages; /* so many VPD pages are refused: its queue is full */
+	bool timed_out;   /* the time of each command is over at once */
+	unsigned int ignored; /* commands that it was silent about */
 };
 
 struct rig_session {
@@ -121,6 +123,7 @@ struct rig_kernel {
 	unsigned int unit_forgets;
 	bool one_vanishes; /* the first that is left at close has gone when it is adopted */
 	bool map_in_use; /* maps are not removed without force */
+	bool removals_hang; /* nothing is told of them, until another turn finds this false */
 	bool has_no_maps; /* it refuses all */
 	bool has_no_nodes; /* nobody can open its maps yet, */
 	uint32_t has_node; /* but for this one, */
@@ -192,6 +195,9 @@ struct rig {
 	bool nothing_lost;     /* with connections; else a write to unit 0, */
 	bool all_lost;         /* or one to each */
 	unsigned int inquiries; /* of these */
+	unsigned int flushes;   /* that were carried out */
+	unsigned int flushes_hang; /* a bit for each session on which they never end */
+	unsigned int flushes_out;  /* likewise, on which one hangs */
 	uint64_t doubts; /* told */
 	bool killed;           /* the daemon's next end leaves writes behind */
 	unsigned int empty_luns; /* so many are listed before the units, with nothing behind them */

@@ -314,6 +314,39 @@ static void turns_that_are_lost_with_a_connection_are_given_anew(void **state)
 	assert_true(has_all_maps(rig));
 }
 
+#define HUNG (RIG_LUNS - 8)
+
+static bool the_hung_are_out(struct rig *rig)
+{
+	return status_of(rig).paths_usable == 4 * (RIG_LUNS - HUNG);
+}
+
+static bool the_hung_fill_a_line(struct rig *rig)
+{
+	unsigned int ignored = 0;
+
+	for (size_t lun = 0; lun < HUNG; lun++)
+		ignored += rig->units[lun].ignored;
+	return ignored >= 4 * TURNS * CHECK_COMMANDS;
+}
+
+/* They are asked again and again, and take their whole time for it. I/O of the others waits for their checks. */
+static void units_that_hang_do_not_keep_the_others_waiting(void **state)
+{
+	struct rig *rig = log_in_to_many(state);
+
+	for (size_t lun = 0; lun < HUNG; lun++)
+		rig->units[lun].timed_out = true;
+	rig_doubt(rig, 1);
+	rig_run(rig, the_hung_are_out);
+	for (size_t lun = 0; lun < HUNG; lun++)
+		rig->units[lun].silent = true;
+	rig_run(rig, the_hung_fill_a_line);
+	rig_doubt(rig, 1);
+	rig_run(rig, each_was_asked);
+	assert_true(the_hung_are_out(rig));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -331,6 +364,7 @@ int main(void)
 		ROW(many_units_take_turns),
 		ROW(a_silent_port_has_more_asked_at_once),
 		ROW(turns_that_are_lost_with_a_connection_are_given_anew),
+		ROW(units_that_hang_do_not_keep_the_others_waiting),
 	};
 
 	return cmocka_run_group_tests_name("manager doubts", tests, NULL, NULL);
