@@ -20,6 +20,7 @@
 
 #define BUSY_MS 5000 /* our limit: udev and others open what has changed for moments */
 #define BUSY_PART 6  /* or this part of a longer time, for a host on which moments are long */
+#define REMOVAL_MS 5000 /* our limit: beyond the deadline, for what the plane was asked just before it */
 
 enum detach_stage {
 	DETACH_WAITING,  /* for what was asked of the unit before */
@@ -39,6 +40,7 @@ struct unit_detach {
 	struct unit_end end;
 	bool force;
 	enum detach_stage stage;
+	bool removing;          /* the plane was asked to end its map, and has not answered */
 	uint64_t busy_ms;       /* until then a map in use is asked to end again */
 	struct unit_flush flush;
 	uint64_t begun_ms;
@@ -98,6 +100,10 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 	if (map && !ended)
 		map_show(map);
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
+	if (ended && unflushed[0]) /* who asked may be gone */
+		events_emit(manager->events,
+			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name, NULL, NULL },
+			    "detached; %s", unflushed);
 	if (!fault)
 		tell_key(detach);
 	command_release(detach->command);
@@ -252,10 +258,12 @@ static void on_flush_tried(struct unit_flush *flush, bool again)
 {
 	struct unit_detach *detach = container_of(flush, struct unit_detach, flush);
 
-	if (again)
+	if (again) {
 		look_later(detach);
-	else
-		store(detach);
+		return;
+	}
+	timer_stop(detach->timer);
+	store(detach);
 }
 
 static void flush(struct unit_detach *detach)
@@ -265,6 +273,17 @@ static void flush(struct unit_detach *detach)
 	detach->flush.deadline_ms = detach->deadline_ms;
 	detach->flush.tried = on_flush_tried;
 	unit_flush_try(&detach->flush);
+}
+
+/* A removal cannot be taken back, and the flush is to follow it. */
+static void go_on_alone(struct unit_detach *detach)
+{
+	struct fault fault = { 0 };
+
+	fault_set(&fault, -ETIMEDOUT, "the kernel has not ended map %s yet; the detach goes on, ask again",
+		  detach->name);
+	command_part(detach->command, detach->name, NULL, &fault);
+	command_release(take(detach->command));
 }
 
 static void remove_again(struct unit_detach *detach);
@@ -281,7 +300,10 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			finish(detach, &fault);
 		break;
 	case DETACH_REMOVING:
-		remove_again(detach);
+		if (detach->removing)
+			go_on_alone(detach);
+		else
+			remove_again(detach);
 		break;
 	case DETACH_FLUSHING:
 		flush(detach);
@@ -302,6 +324,7 @@ static void on_removed(void *owner, const struct fault *fault)
 	const struct map *map = map_of(detach);
 	struct fault told;
 
+	detach->removing = false;
 	if (!fault) {
 		detach->stage = DETACH_FLUSHING;
 		flush(detach);
@@ -322,6 +345,9 @@ static int remove_map(struct unit_detach *detach, const struct map *map, struct 
 {
 	const struct manager_reply reply = { .done = on_removed, .owner = detach };
 
+	detach->removing = true;
+	detach->flush.has_cache = unit_has_cache(map); /* it may end with its last path */
+	timer_set(detach->timer, MAX_OF(detach->deadline_ms, manager_now_ms(detach->manager)) + REMOVAL_MS);
 	return manager_map_remove(detach->manager, map->record->stored.wwid, detach->force, &reply,
 				  fault);
 }
@@ -396,6 +422,55 @@ static int add_map(struct unit_detach *detach, struct map *map, struct fault *fa
 
 /* ---- the beginning ---- */
 
+static bool is_wanted(struct manager *manager, const struct store_unit *place)
+{
+	const struct unit_record *record = unit_record_find(manager, place->target_name, place->lun);
+
+	return record ? record->stored.wanted : !all_want_only(manager, place);
+}
+
+/* @named: the map that is meant, or NULL. Only its paths tell the LUN of a unit that nobody has attached. */
+static bool may_lead_there(const struct nexus *nexus, const struct unit_places *places,
+			   const struct map_record *named)
+{
+	if (places->count == 0)
+		return named && nexus->kind == NEXUS_ISCSI && !nexus->only_wanted &&
+		       map_record_knows(named, nexus->target);
+	for (size_t i = 0; i < places->count; i++)
+		if (unit_place_is_on(&places->places[i], nexus) && is_wanted(nexus->manager, &places->places[i]))
+			return true;
+	return false;
+}
+
+static bool has_told(struct nexus *nexus, const struct unit_places *places)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_unit *place = &places->places[i];
+		const struct path *path = unit_place_is_on(place, nexus) ? unit_place_path(place, nexus) : NULL;
+
+		if (path && !path->dsm.has_unit && path->dsm.error == ETIMEDOUT)
+			return false;
+	}
+	return nexus->state == MANAGER_SESSION_UP;
+}
+
+/* It has no map, but may well be there, with writes in its cache: no session has told yet, as after a start. */
+static bool is_out_of_sight(struct manager *manager, const struct unit_places *places, const char *wwid)
+{
+	const struct map_record *named = wwid[0] ? unit_map_record(manager, wwid) : NULL;
+	struct nexus *nexus;
+	bool any = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (!nexus->wanted || !may_lead_there(nexus, places, named))
+			continue;
+		if (has_told(nexus, places))
+			return false;
+		any = true;
+	}
+	return any;
+}
+
 /* Is there anything that a detach would change? */
 static bool is_there(struct manager *manager, const struct unit_places *places)
 {
@@ -404,10 +479,8 @@ static bool is_there(struct manager *manager, const struct unit_places *places)
 
 	for (size_t i = 0; i < places->count; i++) {
 		const struct store_unit *place = &places->places[i];
-		const struct unit_record *record =
-			unit_record_find(manager, place->target_name, place->lun);
 
-		if (record ? record->stored.wanted : !all_want_only(manager, place))
+		if (is_wanted(manager, place))
 			return true;
 		list_for_each(nexus, &manager->nexuses, node)
 			if (unit_place_is_on(place, nexus) &&
@@ -493,6 +566,13 @@ static int begin_in_turn(struct unit_detach *detach, struct fault *fault)
 	if (!map)
 		map = find_map(manager, &detach->places);
 	unit_attach_cancel(manager, &detach->places, true);
+	if (!map && detach->command && is_out_of_sight(manager, &detach->places, detach->wwid)) {
+		if (!is_late(detach) || detach->places.count == 0)
+			return wait_because(detach, -ETIMEDOUT,
+					    "no session to its target is in, so its LUN is not known: name target and LUN",
+					    fault);
+		detach->flush.has_cache = true;
+	}
 	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
 	detach->busy_ms = busy_until_ms(detach);
 	if (!map) {
@@ -537,7 +617,8 @@ int manager_unit_detach(struct manager *manager, const struct manager_unit *unit
 	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
 	unit_attach_cancel(manager, &places, false);
 	if (!map && !is_there(manager, &places) && !unit_is_detaching(manager, &places) &&
-	    !unit_attach_is_storing(manager, &places) && !unit_map_is_awaited(manager, wwid))
+	    !unit_attach_is_storing(manager, &places) && !unit_map_is_awaited(manager, wwid) &&
+	    !is_out_of_sight(manager, &places, wwid))
 		return command_unneeded(manager, reply, unit->map ? unit->map : unit->target,
 					"it is detached", fault);
 	detach = new_detach(manager, &places, within_ms, fault);

@@ -6,16 +6,43 @@
 #include "pathd/scsi-sense.h"
 #include "task.h"
 
+#define TRY_MS 1000 /* our limit: the least time for an answer */
+#define ASC_INVALID_OPCODE 0x20
+#define ASC_INVALID_FIELD 0x24
+
+bool unit_has_cache(const struct map *map)
+{
+	return map->unit.limits.write_cache && !map->unit.read_only;
+}
+
 static bool is_late(const struct unit_flush *flush)
 {
 	return manager_now_ms(flush->manager) >= flush->deadline_ms;
 }
 
-static void fail(struct unit_flush *flush, const char *why)
+static void note(struct unit_flush *flush, const char *why)
 {
 	snprintf(flush->unflushed, sizeof(flush->unflushed),
 		 "what the unit had in its cache was not flushed: %s", why);
+}
+
+static void fail(struct unit_flush *flush, const char *why)
+{
+	note(flush, why);
 	flush->tried(flush, !is_late(flush));
+}
+
+static void succeed(struct unit_flush *flush)
+{
+	flush->unflushed[0] = '\0';
+	flush->tried(flush, false);
+}
+
+/* It has no cache of its own. Other illegal requests say that the unit is not there, or not at this port. */
+static bool is_unknown_command(const struct scsi_sense *sense)
+{
+	return sense->valid && sense->key == SCSI_KEY_ILLEGAL_REQUEST &&
+	       (sense->asc == ASC_INVALID_OPCODE || sense->asc == ASC_INVALID_FIELD);
 }
 
 static void on_flushed(struct task *task, const struct plane_result *result)
@@ -26,49 +53,85 @@ static void on_flushed(struct task *task, const struct plane_result *result)
 	task_read_outcome(result, &outcome);
 	flush->task = NULL;
 	task_free(task);
-	flush->unflushed[0] = '\0';
 	if (result->outcome != PLANE_OUTCOME_ANSWERED)
 		fail(flush, "the unit did not answer");
-	else if (outcome.sense.valid && outcome.sense.key == SCSI_KEY_UNIT_ATTENTION)
-		unit_flush_try(flush);
-	else if (result->status == SCSI_GOOD ||
-		 (outcome.sense.valid && outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST))
-		flush->tried(flush, false); /* the second has no cache of its own */
+	else if (result->status == SCSI_GOOD || is_unknown_command(&outcome.sense))
+		succeed(flush);
 	else
 		fail(flush, "the unit refused it");
 }
 
 static const struct task_ops flush_ops = { .step = on_flushed };
 
-static const struct path *choose_path(const struct map *map)
+static bool works(const struct path *path)
 {
-	const struct path *path;
+	return path && path->nexus->number != 0 && path_carries_io(path);
+}
 
-	list_for_each(path, &map->paths, in_map)
-		if (path->nexus->number != 0 && path_carries_io(path))
-			return path;
-	return NULL;
+/* The one after that of the last try. In doubt the answer may be another unit's. */
+static const struct path *choose_path(const struct map *map, uint32_t last_id)
+{
+	const struct path *first = NULL;
+	const struct path *path;
+	bool passed = false;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (works(path) && path->doubts >= path->nexus->doubts) {
+			if (passed)
+				return path;
+			first = first ? first : path;
+		}
+		passed |= path->id == last_id;
+	}
+	return first;
+}
+
+static void send_flush(struct unit_flush *flush, const struct map *map)
+{
+	const uint64_t now_ms = manager_now_ms(flush->manager);
+	const struct path *path = choose_path(map, flush->path_id);
+	uint8_t cdb[SCSI_CDB_SIZE];
+
+	flush->task = path ? task_new(path->nexus, &flush_ops) : NULL;
+	if (!flush->task) {
+		fail(flush, path ? "no memory for a command" : "no path leads to it");
+		return;
+	}
+	note(flush, "the unit did not answer");
+	flush->task->owner = flush;
+	flush->path_id = path->id;
+	flush->answer_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
+	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0), 0,
+		     (uint32_t)(flush->answer_ms - now_ms));
+	flush->tried(flush, true);
+}
+
+/* The plane may take much longer to end a command than it was given. */
+static bool may_be_answered(const struct unit_flush *flush, const struct map *map)
+{
+	return flush->task && map && works(map_path(map, flush->path_id)) &&
+	       manager_now_ms(flush->manager) < flush->answer_ms;
 }
 
 void unit_flush_try(struct unit_flush *flush)
 {
 	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id) : NULL;
-	const uint64_t now_ms = manager_now_ms(flush->manager);
-	const struct path *path = map ? choose_path(map) : NULL;
-	uint8_t cdb[SCSI_CDB_SIZE];
 
-	if (!map || !map->unit.limits.write_cache || map->unit.read_only) {
+	if (may_be_answered(flush, map)) {
+		flush->tried(flush, true);
+		return;
+	}
+	unit_flush_stop(flush);
+	if (!(map ? unit_has_cache(map) : flush->has_cache)) {
+		succeed(flush);
+	} else if (!map) {
+		note(flush, "no path leads to it");
 		flush->tried(flush, false);
-		return;
+	} else if (flush->path_id != 0 && is_late(flush)) {
+		flush->tried(flush, false);
+	} else {
+		send_flush(flush, map);
 	}
-	flush->task = path && !is_late(flush) ? task_new(path->nexus, &flush_ops) : NULL;
-	if (!flush->task) {
-		fail(flush, path ? "there was no time left" : "no path leads to it");
-		return;
-	}
-	flush->task->owner = flush;
-	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0), 0,
-		     (uint32_t)MAX_OF(flush->deadline_ms - now_ms, (uint64_t)1000));
 }
 
 void unit_flush_stop(struct unit_flush *flush)

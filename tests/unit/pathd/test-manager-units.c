@@ -615,6 +615,54 @@ static void a_disk_without_a_path_ends_too(void **state)
 	assert_int_equal(disks(rig), 0);
 }
 
+/* The daemon before may have died between the end of its map and the flush. */
+static void a_detach_waits_until_its_target_has_told_of_its_units(void **state)
+{
+	struct rig *rig = *state;
+	char name[128];
+	const struct manager_unit by_name = { .map = name };
+
+	rig_log_in(rig, NULL);
+	snprintf(name, sizeof(name), "%s", rig_map(rig, NULL)->name);
+	remove_maps(rig);
+	rig_restart(rig);
+	assert_int_equal(detach(rig, &by_name, 60000).unneeded, 0);
+	assert_int_equal(rig->flushes, 1);
+	rig_run(rig, has_all_sessions);
+	rescan(rig);
+	assert_int_equal(count_maps(rig), UNITS - 1);
+	assert_null(rig_map(rig, name));
+}
+
+static void a_unit_that_was_not_met_since_the_start_is_not_called_flushed(void **state)
+{
+	struct rig *rig = *state;
+	char name[128];
+	const struct manager_unit by_name = { .map = name };
+	struct rig_answer answer;
+
+	rig_log_in(rig, NULL);
+	snprintf(name, sizeof(name), "%s", rig_map(rig, NULL)->name);
+	for (unsigned int i = 0; i < RIG_PORTALS; i++)
+		rig->portals[i].manner = RIG_REFUSES;
+	rig_restart(rig);
+	assert_int_equal(detach(rig, &by_name, 100).code, -ETIMEDOUT); /* nobody knows its LUN */
+	answer = detach(rig, &lun_1, 100);
+	assert_int_equal(answer.code, 0);
+	assert_non_null(strstr(answer.last_detail, "no path leads to it"));
+}
+
+static void nor_is_one_that_has_hung_since(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->units[1].timed_out = true;
+	rig_restart(rig);
+	rig_run(rig, has_all_sessions);
+	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "not flushed"));
+}
+
 /* ---- several at once ---- */
 
 static void begin_attach(struct rig *rig, uint32_t paths, uint32_t within_ms, struct rig_answer *answer)
@@ -731,6 +779,94 @@ static void a_forgotten_unit_comes_back(void **state)
 	rig_run(rig, has_all_maps);
 }
 
+/* ---- the unit's cache, and the deadline ---- */
+
+#define ALL_SESSIONS 0x1e
+
+static void a_port_that_does_not_have_the_unit_has_not_flushed_it(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	for (uint32_t owner = 1; owner <= UNITS; owner++) {
+		const struct manager_unit unit = { .target = RIG_TARGET, .lun = owner - 1 };
+
+		rig->foreign = ALL_SESSIONS & ~(1U << owner);
+		assert_string_equal(detach(rig, &unit, 60000).last_detail, "");
+		assert_int_equal(rig->flushes, owner);
+	}
+}
+
+static void what_was_not_flushed_is_told_to_all(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->foreign = ALL_SESSIONS;
+	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "not flushed"));
+	assert_int_equal(events_about(rig, "map", "not flushed"), 1);
+}
+
+static bool a_flush_hangs(struct rig *rig)
+{
+	return rig->flushes_out != 0;
+}
+
+static void a_flush_leaves_a_path_that_has_failed(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer answer;
+
+	rig_log_in(rig, NULL);
+	rig->flushes_hang = ALL_SESSIONS;
+	begin_detach(rig, &answer);
+	rig_run(rig, a_flush_hangs);
+	rig->flushes_hang = rig->flushes_out;
+	rig->sessions[__builtin_ctz(rig->flushes_out)].deaf = true;
+	rig_doubt(rig, 1);
+	hear(rig, &answer);
+	assert_string_equal(answer.last_detail, "");
+	assert_int_equal(rig->flushes, 1);
+}
+
+static void a_flush_that_hangs_is_not_waited_for(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->flushes_hang = ALL_SESSIONS;
+	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "did not answer"));
+}
+
+static void another_unit_is_not_flushed_in_its_place(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->units[1].naa = 9;
+	rig_doubt(rig, 1);
+	assert_non_null(strstr(detach(rig, &lun_1, 60000).last_detail, "not flushed"));
+	assert_int_equal(rig->flushes, 0);
+}
+
+static bool has_no_disk_of_it(struct rig *rig)
+{
+	return !(disks(rig) & 1 << 1);
+}
+
+static void a_detach_that_the_kernel_holds_up_answers_and_goes_on(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->kernel.removals_hang = true;
+	assert_int_equal(detach(rig, &lun_1, 100).code, -ETIMEDOUT);
+	rig->kernel.removals_hang = false;
+	sd_event_source_set_enabled(rig->kernel.turn, SD_EVENT_ONESHOT);
+	rig_run(rig, has_no_disk_of_it);
+	assert_int_equal(rig->flushes, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -771,6 +907,16 @@ int main(void)
 		DISKS_ROW(an_attach_that_failed_can_be_given_again_at_once),
 		DISKS_ROW(who_waits_long_looks_seldom),
 		UNITS_ROW(a_forgotten_unit_comes_back),
+		UNITS_ROW(a_detach_waits_until_its_target_has_told_of_its_units),
+		DISKS_ROW(a_detach_waits_until_its_target_has_told_of_its_units),
+		UNITS_ROW(a_unit_that_was_not_met_since_the_start_is_not_called_flushed),
+		UNITS_ROW(nor_is_one_that_has_hung_since),
+		UNITS_ROW(a_port_that_does_not_have_the_unit_has_not_flushed_it),
+		UNITS_ROW(what_was_not_flushed_is_told_to_all),
+		UNITS_ROW(a_flush_leaves_a_path_that_has_failed),
+		UNITS_ROW(a_flush_that_hangs_is_not_waited_for),
+		UNITS_ROW(another_unit_is_not_flushed_in_its_place),
+		DISKS_ROW(a_detach_that_the_kernel_holds_up_answers_and_goes_on),
 	};
 
 	return cmocka_run_group_tests_name("manager, units", tests, NULL, NULL);
