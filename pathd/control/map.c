@@ -96,7 +96,8 @@ static void on_set(struct call *call)
 {
 	const char *map = call_text(call, "map");
 	const char *no_path_name = call_text(call, "no_path");
-	struct manager_map_options options = { 0 };
+	const bool queueing = call_flag(call, "queueing");
+	struct manager_map_options options = { .queueing = call_object(call, "queueing") ? &queueing : NULL };
 	enum policy_failback failback;
 	enum plane_no_path no_path;
 	struct fault fault = { 0 };
@@ -118,7 +119,11 @@ static void on_set(struct call *call)
 			    "goes with no_path=timeout, and only with it", "");
 		return;
 	}
-	if (!options.failback && !no_path_name) {
+	if (options.queueing && (options.failback || no_path_name)) {
+		call_refuse(call, "queueing", "excludes failback and no_path", "");
+		return;
+	}
+	if (!options.failback && !no_path_name && !options.queueing) {
 		call_refuse(call, "failback", "is missing, and so is no_path", "");
 		return;
 	}

@@ -389,6 +389,7 @@ struct manager_map_options {
 	const enum plane_no_path *no_path;    /* NULL: leave, or with */
 	bool no_path_auto;                    /* this as pathd.conf says */
 	uint32_t no_path_timeout_ms;          /* with PLANE_NO_PATH_TIMEOUT; 1 .. 86400000 */
+	const bool *queueing; /* alone, and not stored. False: as PLANE_NO_PATH_FAIL until the map is removed */
 };
 
 /** manager_map_set - change options of one map, live and stored. */

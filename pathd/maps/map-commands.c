@@ -283,6 +283,7 @@ void map_on_gone(struct map *map)
 	map->kept = false;
 	map->clients = 0;
 	map->looking = false;
+	map->no_queueing = false;
 	refusal_end(&map->second_user);
 	free(take(map->published));
 	if (map->hidden && !map->leaving)
@@ -497,6 +498,24 @@ int manager_policy_reset(struct manager *manager, const char *map,
 	return submit(&change, reply, fault);
 }
 
+/* Programs say so before they take a map away; whoever gets the unit next must not find it so. */
+static int set_queueing(struct map *map, bool on, const struct manager_reply *reply, struct fault *fault)
+{
+	const char *name = map->record->stored.name;
+	struct command *command;
+
+	if (map->no_queueing == !on)
+		return command_unneeded(map->manager, reply, name, "the map is so already", fault);
+	if (command_new(map->manager, reply, &command, fault) < 0)
+		return -ENOMEM;
+	map->no_queueing = !on;
+	events_emit(map->manager->events, &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
+		    "queueing is %s by command", on ? "restored" : "disabled");
+	map_touch(map);
+	command_release(command);
+	return 0;
+}
+
 int manager_map_set(struct manager *manager, const char *map,
 		    const struct manager_map_options *options, const struct manager_reply *reply,
 		    struct fault *fault)
@@ -508,6 +527,8 @@ int manager_map_set(struct manager *manager, const char *map,
 
 	if (!found)
 		return -ENOENT;
+	if (options->queueing)
+		return set_queueing(found, *options->queueing, reply, fault);
 	if (options->no_path && *options->no_path == PLANE_NO_PATH_TIMEOUT &&
 	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > most_ms))
 		return fault_set(fault, -EINVAL, "no_path_timeout=%u: must be 1 to %u ms",
@@ -520,6 +541,10 @@ int manager_map_set(struct manager *manager, const char *map,
 	code = change_new(found, "settings changed", &change, fault);
 	if (code < 0)
 		return code;
+	if (found->no_queueing && (options->no_path || options->no_path_auto)) {
+		found->no_queueing = false;
+		map_touch(found);
+	}
 	if (options->failback) {
 		change->stored.specified |= STORE_MAP_FAILBACK;
 		change->stored.failback = *options->failback;

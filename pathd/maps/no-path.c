@@ -12,6 +12,8 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 	struct map_no_path no_path = { config->no_path, config->no_path_timeout_ms };
 	struct store_map settings;
 
+	if (record->map && record->map->no_queueing)
+		return (struct map_no_path){ .action = PLANE_NO_PATH_FAIL };
 	map_record_settings(record, &settings);
 	if (settings.specified & STORE_MAP_NO_PATH)
 		no_path = (struct map_no_path){ settings.no_path, settings.no_path_timeout_ms };

@@ -265,6 +265,7 @@ struct map {
 	uint64_t since_us;
 	bool starved;
 	uint32_t spared_ms; /* added to the timeout while no path is usable: a reload has shortened it meanwhile */
+	bool no_queueing; /* by command, until the map is removed: as no-path = fail */
 	bool expired;
 	bool ever_usable;
 	uint32_t clients;

@@ -85,6 +85,18 @@ kill "$spawned"
 proxy all pass >/dev/null
 check "it comes back" wait_until 20 has_words "active ready active ready "
 
+# Drivers end queueing before they take a map away. That is not what an administrator has set for the unit.
+check "a map is to queue" ctl map set "$map" --no-path queue
+check "a driver ends that" multipathd disablequeueing map "$map"
+equals "I/O would fail" "$(map_field "$map" no_path)" fail
+check "it thinks better of it" multipathd restorequeueing map "$map"
+equals "the map is as it was set" "$(map_field "$map" no_path)" queue
+check "the map goes and comes" eval 'multipathd disablequeueing map "$map" && multipath -f "$map" && multipath -r'
+equals "as it was set" "$(map_field "$map" no_path)" queue
+check "the administrator has the last word" eval \
+	'multipathd disablequeueing map "$map" && ctl map set "$map" --no-path queue'
+equals "though he repeats it" "$(map_field "$map" no_path)" queue
+
 kill "$multipathd_pid"
 check "it ends" wait "$multipathd_pid"
 check "with its socket" test ! -e "$MULTIPATHD_SOCKET"

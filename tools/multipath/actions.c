@@ -133,7 +133,7 @@ int action_set_queueing(const char *socket, const struct multipath_view *view, c
 		return no_map(map, fault);
 	parameters = json_object_new_object();
 	give_text(parameters, "map", text_of(found->map, "name"));
-	give_text(parameters, "no_path", on ? "auto" : "fail");
+	json_object_object_add(parameters, "queueing", json_object_new_boolean(on));
 	return ask(socket, "SetMap", parameters, fault);
 }
 

@@ -37,6 +37,6 @@ int action_fail_path(const char *socket, const struct multipath_view *view, cons
 int action_reinstate_path(const char *socket, const struct multipath_view *view, const char *disk,
 			  struct fault *fault);
 
-/** action_set_queueing - what I/O does without a path. @on: as pathd.conf says; else it fails. */
+/** action_set_queueing - what I/O does without a path. @on: as is set for the map; else it fails, until the map is removed. */
 int action_set_queueing(const char *socket, const struct multipath_view *view, const char *map,
 			bool on, struct fault *fault);

@@ -256,6 +256,8 @@ static const struct command commands[] = {
 	  "/parameters/parameter", "no_path_timeout_ms" },
 	{ "SetMap", "{\"map\":\"data\",\"no_path\":\"auto\"}",
 	  "map_set data failback=-1 no_path=-1 timeout=0 auto", LATER, NULL, NULL },
+	{ "SetMap", "{\"map\":\"data\",\"no_path\":\"auto\",\"queueing\":false}", NULL, NOW,
+	  "/parameters/parameter", "queueing" },
 	{ "SetMap", "{\"map\":\"data\"}", NULL, NOW, "/parameters/parameter", "failback" },
 	{ "SetPolicy", "{\"map\":\"data\",\"policy\":\"round-robin\"}",
 	  "policy_set data round-robin 0 path=0 role=0 preferred=0 weight=0", LATER, NULL, NULL },

@@ -64,12 +64,12 @@ static const struct row rows[] = {
 	  .said = "ok\n", .call = "Rescan\",\"parameters\":{\"session\":3}" },
 	{ "a reconfiguration harms nobody", "multipathd reconfigure", .said = "ok\n" },
 	{ "I/O without a path fails now", "multipathd disablequeueing map data", .said = "ok\n",
-	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"no_path\":\"fail\"}" },
+	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"queueing\":false}" },
 	{ "and waits again", "multipathd restorequeueing map data", .said = "ok\n",
-	  .call = "\"no_path\":\"auto\"" },
+	  .call = "\"queueing\":true" },
 
 	{ "on all maps", "multipathd disablequeueing maps", .said = "ok\n",
-	  .call = "SetMap\",\"parameters\":{\"map\":\"" OTHER_WWID "\",\"no_path\":\"fail\"}" },
+	  .call = "SetMap\",\"parameters\":{\"map\":\"" OTHER_WWID "\",\"queueing\":false}" },
 	{ "a machine that goes down has it queue", "multipathd forcequeueing daemon",
 	  .said = "ok\n" },
 
