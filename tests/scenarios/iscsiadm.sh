@@ -140,11 +140,19 @@ exits "own name: a tree" 0 -m session -P 1
 says "own name: which has the interface" $'\t\tIface Name: pool'
 says "own name: and the name" $'\t\tIface Initiatorname: '"$own"
 exits "own name: a second login: 15" 15 "${node[@]}" -I pool -l
+exits "own name: the kubelet makes its interface again: 15" 15 -m iface -I pool -o new
 exits "own name: a record of the host's" 0 "${node[@]}" -I default -o new
 exits "own name: whose login is not that session: 27" 27 "${node[@]}" -I default -l
 exits "own name: nor is its logout: 21" 21 "${node[@]}" -I default -u
 exits "own name: logout" 0 "${node[@]}" -I pool -u
 exits "own name: its records go" 0 -m node -I pool -o delete
+
+# ---- two sessions for one record ----
+exits "two sessions: their number" 0 -m node -T "$iqn" -p "$a" -o update -n node.session.nr_sessions -v 2
+exits "two sessions: login" 0 -m node -T "$iqn" -p "$a" -l
+check "two sessions: they are in" wait_until 60 eval 'adm -m session && [ "$(wc -l <"$work/out")" = 2 ]'
+exits "two sessions: all are logged out" 0 -m node -U all
+exits "two sessions: none is left: 21" 21 -m session
 
 # ---- whoever is away ----
 end_spawned "$tgtd_pid"

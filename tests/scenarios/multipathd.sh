@@ -63,6 +63,9 @@ proxy p1 down >/dev/null
 has_words() { [ "$(multipathd show paths raw format "%t %T" | sort | tr '\n' ' ')" = "$1" ]; }
 check "a path that is lost is faulty" wait_until 10 has_words "active ready failed faulty "
 check "and counted" eval 'multipathd show status | grep -qx "down                1"'
+iscsiadm() { PATHD_ISCSI_ROOT=$work/root "$scenario_build/tools/iscsiadm" "$@"; }
+equals "vdsm rescans meanwhile" "$(iscsiadm -m session -R 2>&1 >/dev/null; echo $?)" 0
+equals "others have maps made" "$(multipath -r 2>&1; echo $?)" 0
 chmod a+x "$work"
 check "only root changes something" eval \
 	'[ "$(setpriv --reuid 65534 --clear-groups "$scenario_build/tools/multipathd" reconfigure)" = "permission deny: need to be root" ]'

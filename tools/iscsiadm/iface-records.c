@@ -8,6 +8,7 @@
 
 #include "iface.h"
 #include "node.h"
+#include "session.h"
 
 static const char *shown(const struct record *iface, const char *key)
 {
@@ -86,6 +87,17 @@ static enum adm_status save(const struct adm *adm, struct record *iface)
 	return ADM_DONE;
 }
 
+static bool has_sessions(const struct adm *adm)
+{
+	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
+	cleanup(record_list_free) struct record_list nodes = { 0 };
+	struct fault fault = { 0 };
+
+	return record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) == 0 &&
+	       adm_nodes_select(adm, &nodes) == ADM_DONE && nodes.count > 0 &&
+	       adm_sessions_read(&sessions, &fault) == 0 && adm_nodes_are_used(&sessions, &nodes);
+}
+
 static enum adm_status make(const struct adm *adm, const char *name)
 {
 	cleanup(record_freep) struct record *iface = record_new(RECORD_IFACE);
@@ -94,6 +106,9 @@ static enum adm_status make(const struct adm *adm, const char *name)
 
 	if (is_special(name))
 		return adm_complain(adm, ADM_INVALID, "Could not create new interface %s.", name);
+	/* The kubelet says so at each mount. Made anew, it would not lead to its sessions any more. */
+	if (has_sessions(adm))
+		return adm_complain(adm, ADM_SESSION_EXISTS, "Could not create new interface %s.", name);
 	if (!iface || record_set(iface, "iface.iscsi_ifacename", name, &fault) < 0 ||
 	    record_set(iface, "iface.transport_name", "tcp", &fault) < 0)
 		return adm_complain(adm, ADM_NO_MEMORY, "%s", fault.text);

@@ -180,6 +180,14 @@ static bool is_used(const struct adm_sessions *sessions, const struct record *re
 	       adm_sessions_find(sessions, record_get(record, "node.name"), &portal, &way);
 }
 
+bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes)
+{
+	for (size_t i = 0; i < nodes->count; i++)
+		if (is_used(sessions, nodes->records[i]))
+			return true;
+	return false;
+}
+
 static int forget(const struct adm *adm, const struct record *record, struct fault *fault)
 {
 	if (adm_login_is_kept(record) && adm_login_forget(record, fault) < 0)

@@ -37,6 +37,26 @@ static enum adm_status follow_startup(const struct adm *adm, const struct record
 				 adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
 }
 
+/* A new record takes the place of this one, and pathd must not go on logging in for it. */
+static bool has_kept(const struct adm *adm, const struct adm_node_place *place)
+{
+	cleanup(record_list_free) struct record_list nodes = { 0 };
+	struct adm_portal portal;
+
+	if (record_list_read(adm->folder, RECORD_NODE, &nodes, NULL) < 0)
+		return false;
+	for (size_t i = 0; i < nodes.count; i++) {
+		const struct record *node = nodes.records[i];
+
+		if (adm_login_is_kept(node) && strcmp(record_get(node, "node.name"), place->target) == 0 &&
+		    strcmp(record_get(node, "iface.iscsi_ifacename"), place->interface) == 0 &&
+		    adm_node_portal(node, &portal) == 0 && portal.port == place->portal->port &&
+		    adm_portal_matches(place->portal, &portal))
+			return true;
+	}
+	return false;
+}
+
 static enum adm_status make(const struct adm *adm)
 {
 	const struct adm_options *options = adm->options;
@@ -49,12 +69,14 @@ static enum adm_status make(const struct adm *adm)
 			options->interface_count > 0 ? options->interfaces[0] : ADM_DEFAULT_IFACE,
 	};
 	struct fault fault = { 0 };
+	bool was_kept;
 
 	if (!options->target || !options->portal)
 		return adm_complain(adm, ADM_INVALID,
 				    "Error while adding record: it needs a target and a portal");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
 		return adm_complain(adm, ADM_INVALID, "%s", fault.text);
+	was_kept = has_kept(adm, &place);
 	if (adm_node_make(adm, &place, &record, &fault) < 0)
 		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out,
@@ -63,7 +85,7 @@ static enum adm_status make(const struct adm *adm)
 		record_get(record, "iface.net_ifacename"), place.interface, portal.address,
 		record_get(record, "node.conn[0].port"), record_get(record, "node.tpgt"),
 		options->target);
-	return follow_startup(adm, record, false);
+	return follow_startup(adm, record, was_kept);
 }
 
 static enum adm_status update_one(const struct adm *adm, struct record *node)
@@ -169,33 +191,23 @@ static void keep_startup(struct record_list *nodes, const char *startup)
 	nodes->count = kept;
 }
 
-/* Sessions of these nodes. */
+/* Sessions of these nodes; one may have several. */
 static enum adm_status log_out_all(const struct adm *adm, const struct record_list *nodes)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
-	struct adm_sessions chosen = { 0 };
 	struct fault fault = { 0 };
-	enum adm_status status;
+	size_t kept = 0;
 
 	if (adm_sessions_read(&sessions, &fault) < 0)
 		return adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
-	chosen.items = calloc(nodes->count + 1, sizeof(*chosen.items));
-	for (size_t i = 0; chosen.items && i < nodes->count; i++) {
-		const struct record *node = nodes->records[i];
-		const struct adm_session_item *item = NULL;
-		struct adm_portal portal;
-		struct adm_way way;
+	for (size_t i = 0; i < sessions.count; i++) {
+		const struct adm_sessions one = { .items = &sessions.items[i], .count = 1 };
 
-		if (adm_node_portal(node, &portal) == 0 &&
-		    adm_iface_way(node, &way, NULL) == 0)
-			item = adm_sessions_find(&sessions, record_get(node, "node.name"), &portal,
-						 &way);
-		if (item)
-			chosen.items[chosen.count++] = *item;
+		if (adm_nodes_are_used(&one, nodes))
+			sessions.items[kept++] = sessions.items[i];
 	}
-	status = adm_sessions_log_out(adm, &chosen);
-	free(chosen.items);
-	return status;
+	sessions.count = kept;
+	return adm_sessions_log_out(adm, &sessions);
 }
 
 static enum adm_status use_all(const struct adm *adm, struct record_list *nodes)

@@ -6,6 +6,8 @@
 #include "portal.h"
 #include "record.h"
 
+struct adm_sessions;
+
 /** adm_node_portal - where a record leads. */
 int adm_node_portal(const struct record *record, struct adm_portal *out);
 
@@ -31,6 +33,9 @@ int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, str
 /** adm_node_make - the same, written in the place of one that is there. */
 int adm_node_make(const struct adm *adm, const struct adm_node_place *place, struct record **out,
 		  struct fault *fault);
+
+/** adm_nodes_are_used - is one of @sessions that of one of @nodes? */
+bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes);
 
 /** adm_nodes_delete - their records, and what pathd keeps for the next start. */
 enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list *nodes);

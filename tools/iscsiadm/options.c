@@ -85,19 +85,21 @@ static int read_operation(const char *text, struct adm_options *out, struct faul
 	return fault_set(fault, -EINVAL, "can not recognize operation: '%s'", text);
 }
 
+/* Names and values come in pairs, either of them first. */
 static int read_setting(int letter, const char *text, struct adm_options *out, struct fault *fault)
 {
-	if (letter == 'v') {
-		if (out->setting_count == 0 || out->settings[out->setting_count - 1].value)
-			return fault_set(fault, -EINVAL, "update requires name and value");
-		out->settings[out->setting_count - 1].value = text;
-		return 0;
+	struct adm_setting *last = out->setting_count > 0 ? &out->settings[out->setting_count - 1] : NULL;
+	const char **half;
+
+	if (!last || (last->name && last->value)) {
+		if (out->setting_count == ADM_SETTINGS_MAX)
+			return fault_set(fault, -EINVAL, "more than %d names", ADM_SETTINGS_MAX);
+		last = &out->settings[out->setting_count++];
 	}
-	if (out->setting_count > 0 && !out->settings[out->setting_count - 1].value)
+	half = letter == 'n' ? &last->name : &last->value;
+	if (*half)
 		return fault_set(fault, -EINVAL, "update requires name and value");
-	if (out->setting_count == ADM_SETTINGS_MAX)
-		return fault_set(fault, -EINVAL, "more than %d names", ADM_SETTINGS_MAX);
-	out->settings[out->setting_count++].name = text;
+	*half = text;
 	return 0;
 }
 
@@ -193,6 +195,8 @@ static int judge(const char *given, const struct adm_options *out, struct fault 
 {
 	const char *letters = out->has_mode ? modes[out->mode].letters : NULL;
 
+	if (out->setting_count > 0 && !out->settings[out->setting_count - 1].name)
+		return fault_set(fault, -EINVAL, "update requires name and value");
 	if (out->version || !letters)
 		return 0;
 	for (; *given; given++)

@@ -33,6 +33,18 @@ static bool allows(const char *key, const char *value)
 	return true;
 }
 
+/* With another value it were another record, and pathd would go on logging in for the old one. */
+static bool names_record(const char *key)
+{
+	static const char *const keys[] = { "node.name", "node.conn[0].address", "node.conn[0].port",
+					    "iface.iscsi_ifacename" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+		if (strcmp(keys[i], key) == 0)
+			return true;
+	return false;
+}
+
 enum adm_status adm_record_print(const struct adm *adm, const struct record *record)
 {
 	cleanup(freep) char *text =
@@ -53,6 +65,10 @@ enum adm_status adm_record_update(const struct adm *adm, struct record *record)
 		if (!record_knows(record_kind(record), setting->name))
 			return adm_complain(adm, ADM_INVALID,
 					    "Cannot modify %s. Invalid param name.", setting->name);
+		if (names_record(setting->name))
+			return adm_complain(adm, ADM_INVALID,
+					    "Cannot modify %s. It is used to look up the record and cannot be changed.",
+					    setting->name);
 		if (!allows(setting->name, setting->value))
 			return adm_complain(adm, ADM_INVALID,
 					    "unknown value format '%s' for parameter name '%s'",

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Logging out and rescanning; the mode "session". */
+#include <errno.h>
 #include <glob.h>
 #include <json-c/json.h>
 #include <limits.h>
@@ -147,13 +148,13 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 		scan_host(&sessions->items[i]);
 	calls = begin_all(sessions, "Rescan");
 	for (size_t i = 0; calls && i < sessions->count; i++) {
-		enum adm_status status;
+		/* One that is away looks when it is back. vdsm and libvirt give up on any failure. */
+		const bool is_away = end_one(&calls[i]) == -ENOTCONN;
+		const enum adm_status status = is_away ? ADM_DONE : adm_status_of(&calls[i].fault);
 
-		end_one(&calls[i]);
-		status = adm_status_of(&calls[i].fault);
-		if (status == ADM_DONE)
+		if (status == ADM_DONE && !is_away)
 			read_sizes(&sessions->items[i]);
-		else
+		if (status != ADM_DONE)
 			adm_complain(adm, status, "Could not rescan session sid %lld: %s",
 				     (long long)sessions->items[i].sid, calls[i].fault.text);
 		first = first == ADM_DONE ? status : first;

@@ -142,12 +142,14 @@ int action_set_queueing(const char *socket, const struct multipath_view *view, c
 int action_look(const char *socket, const struct multipath_view *view, struct fault *fault)
 {
 	struct json_object *parameters;
+	int result;
 
 	if (length_of(view->answers[MULTIPATH_SESSIONS], "sessions") == 0)
 		return 0;
 	parameters = json_object_new_object();
 	give_flag(parameters, "everything", true);
-	return ask(socket, "Rescan", parameters, fault);
+	result = ask(socket, "Rescan", parameters, fault);
+	return result == -ENOTCONN ? 0 : result; /* a session that is away looks when it is back */
 }
 
 /* The session whose SCSI host has the address H:C:T:L. */

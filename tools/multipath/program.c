@@ -30,10 +30,19 @@ struct run {
 
 /* ---- looking ---- */
 
+/* The one that was named, or that the named disk is a path of; NULL: none. */
+static const struct multipath_map *map_meant(const struct run *run)
+{
+	const struct multipath_map *map = run->device ? multipath_find_map(run->view, run->device) : NULL;
+	const struct multipath_path *path =
+		run->device && !map ? multipath_find_path(run->view, run->device) : NULL;
+
+	return path ? path->map : map;
+}
+
 static int list(const struct run *run, struct fault *fault)
 {
-	const struct multipath_map *only =
-		run->device ? multipath_find_map(run->view, run->device) : NULL;
+	const struct multipath_map *only = map_meant(run);
 
 	for (size_t i = 0; i < run->view->map_count; i++) {
 		const struct multipath_map *map = &run->view->maps[i];
@@ -103,9 +112,11 @@ static int make(const struct run *run, struct fault *fault)
 /* Callers say so when a unit has grown, and take the map's size from then on. */
 static int reload(const struct run *run, struct fault *fault)
 {
-	return run->device && multipath_find_map(run->view, run->device) ?
-		       action_resize_map(run->socket, run->view, run->device, fault) :
-		       make(run, fault);
+	const struct multipath_map *map = map_meant(run);
+	const int result = make(run, fault);
+
+	return result == 0 && map ? action_resize_map(run->socket, run->view, text_of(map->map, "name"), fault) :
+				    result;
 }
 
 /* ---- the list of WWIDs ---- */
@@ -113,10 +124,8 @@ static int reload(const struct run *run, struct fault *fault)
 /* Of a map, of a disk, or as it was given. */
 static void find_wwid(const struct run *run, char wwid[WWID_SIZE])
 {
-	const struct multipath_map *map = multipath_find_map(run->view, run->device);
-	const struct multipath_path *path = multipath_find_path(run->view, run->device);
+	const struct multipath_map *map = map_meant(run);
 
-	map = map ? map : path ? path->map : NULL;
 	snprintf(wwid, WWID_SIZE, "%s", map ? text_of(map->map, "identity") : run->device);
 }
 

@@ -83,6 +83,7 @@ static const struct row rows[] = {
 	  .said = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
 			     "`-+- policy='service-time 0' prio=0 status=enabled\n"
 			     "  `- #:#:#:# - #:# failed faulty running\n" },
+	{ "os-brick asks for the map of a disk", "multipath -l -v1 /dev/sdc", .said = "data\n" },
 	{ "a map that is not there is not shown", "multipath -ll nothing", .said = "" },
 	{ "Trident waits for a usable path", "multipath -C dm-3", .said = "" },
 	{ "and hears that there is none", "multipath -C " OTHER_WWID,
@@ -102,6 +103,8 @@ static const struct row rows[] = {
 	  .answer = GONE, .said = "'data' is not a valid argument\n", .status = 1 },
 	{ "a known map need not be made", "multipath data", .said = "" },
 	{ "Trident has one reloaded that is to grow", "multipath -r data", .said = "",
+	  .call = "Rescan\",\"parameters\":{\"session\":3}" },
+	{ "so it is by one of its disks", "multipath -r /dev/sdb", .said = "",
 	  .call = "Rescan\",\"parameters\":{\"session\":3}" },
 	{ "all targets are asked for new units", "multipath", .said = "",
 	  .call = "Rescan\",\"parameters\":{\"everything\":true}" },
