@@ -171,7 +171,8 @@ struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
 
 /* task.c: SCSI commands to units */
 #define PROBES_PER_NEXUS 8 /* our limit: a target's command window is small at first */
-#define CHECKS_PER_NEXUS 32 /* our limit: their questions fit into the usual command window of 128 */
+#define CHECKS_PER_NEXUS 32 /* our limit: their questions fit into a command window of 128, */
+#define CHECKS_PER_SLOW_NEXUS 8 /* and these into one of 32 */
 void task_scan(struct nexus *nexus);
 void task_probe(struct path *path);
 void task_check(struct path *path);

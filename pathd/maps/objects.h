@@ -61,6 +61,7 @@ struct nexus_auth {
 struct check_line {
 	struct list waiting;     /* struct task */
 	unsigned int out;        /* their questions are with the plane */
+	unsigned int narrowed;   /* so many fewer may be out: one more for a late answer, one less for a prompt one */
 	unsigned int unanswered; /* in a row; so many more may be out, or a silent port took minutes to tell */
 };
 

@@ -13,6 +13,7 @@
 #include "task.h"
 
 #define SERIAL_BYTES 252
+#define LATE_US (CHECK_TIMEOUT_MS * 1000 / 5)
 #define ROUNDS_MAX 8 /* our limit: so often a doubt may come while the unit is asked */
 
 struct question {
@@ -37,11 +38,9 @@ struct questions {
 static void on_all_answered(struct task *task);
 static void end_turn(const struct task *task);
 
-static void count_latency(struct task *task)
+static uint64_t took_us(const struct task *task)
 {
-	const uint64_t took_us = loop_now_us(task->manager->setup.event) - task->questions->sent_us;
-
-	latency_add(&task->path->check_latency, took_us * 1000);
+	return loop_now_us(task->manager->setup.event) - task->questions->sent_us;
 }
 
 static void on_answered(struct plane_command *command, const struct plane_result *result)
@@ -53,7 +52,7 @@ static void on_answered(struct plane_command *command, const struct plane_result
 	question->transferred = result->transferred;
 	if (!task->orphan && question == &task->questions->ready &&
 	    result->outcome == PLANE_OUTCOME_ANSWERED)
-		count_latency(task);
+		latency_add(&task->path->check_latency, took_us(task) * 1000);
 	task->busy = --task->questions->out > 0;
 	if (task->busy)
 		return;
@@ -133,7 +132,8 @@ static void send_questions(struct task *task)
 
 static void give_turns(struct check_line *line)
 {
-	while (!list_empty(&line->waiting) && line->out < CHECKS_PER_NEXUS + line->unanswered) {
+	while (!list_empty(&line->waiting) &&
+	       line->out + line->narrowed < CHECKS_PER_NEXUS + line->unanswered) {
 		struct task *task = list_first(&line->waiting, struct task, in_line);
 
 		list_remove(&task->in_line);
@@ -160,6 +160,19 @@ static void await_turn(struct task *task)
 	give_turns(line);
 }
 
+/*
+ * At a target that is short of time each question waits for all others, and those that its command window has no
+ * room for are passed again and again: with fewer at once, none is taken for lost.
+ */
+static void count_answer(struct check_line *line, bool late)
+{
+	line->unanswered = 0;
+	if (late && line->narrowed < CHECKS_PER_NEXUS - CHECKS_PER_SLOW_NEXUS)
+		line->narrowed++;
+	else if (!late && line->narrowed > 0)
+		line->narrowed--;
+}
+
 /* Also of an orphan: its questions have been in the way until now. */
 static void end_turn(const struct task *task)
 {
@@ -173,7 +186,7 @@ static void end_turn(const struct task *task)
 	if (task->questions->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
 		line->unanswered++;
 	else
-		line->unanswered = 0;
+		count_answer(line, took_us(task) > LATE_US);
 	give_turns(line);
 }
 

@@ -435,6 +435,10 @@ static void execute(struct plane *plane, struct plane_command *command)
 	struct rig_unit *unit = unit_at(plane->rig, command->lun);
 	struct pending_command *pending;
 
+	if (plane->rig->stall_ms > 0 && command->bring_up && command->cdb[0] == SCSI_TEST_UNIT_READY) {
+		usleep(plane->rig->stall_ms * 1000);
+		plane->rig->stall_ms = 0;
+	}
 	if (unit && (unit->silent || (unit->stuck && command->ordered))) {
 		unit->ignored++;
 		return;

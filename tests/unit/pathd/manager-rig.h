@@ -195,6 +195,7 @@ struct rig {
 	bool nothing_lost;     /* with connections; else a write to unit 0, */
 	bool all_lost;         /* or one to each */
 	unsigned int inquiries; /* of these */
+	unsigned int stall_ms;  /* the next check in doubt takes so long, and all that is sent with it */
 	unsigned int flushes;   /* that were carried out */
 	unsigned int flushes_hang; /* a bit for each session on which they never end */
 	unsigned int flushes_out;  /* likewise, on which one hangs */

@@ -314,6 +314,29 @@ static void turns_that_are_lost_with_a_connection_are_given_anew(void **state)
 	assert_true(has_all_maps(rig));
 }
 
+#define SLOW_TURNS 8
+
+static bool has_sent_any(struct rig *rig)
+{
+	return rig->most_out > 0;
+}
+
+static void late_answers_make_fewer_turns_for_a_while(void **state)
+{
+	struct rig *rig = log_in_to_many(state);
+
+	rig->stall_ms = 1100;
+	rig_doubt(rig, 1);
+	rig_run(rig, has_sent);
+	rig->most_out = 0;
+	rig_run(rig, has_sent_any);
+	assert_in_range(rig->most_out, SLOW_TURNS * CHECK_COMMANDS, SLOW_TURNS * CHECK_COMMANDS + 2);
+	rig_run(rig, each_was_asked);
+	rig_doubt(rig, 1);
+	rig_run(rig, each_was_asked);
+	assert_true(rig->most_out > SLOW_TURNS * CHECK_COMMANDS + 2);
+}
+
 #define HUNG (RIG_LUNS - 8)
 
 static bool the_hung_are_out(struct rig *rig)
@@ -364,6 +387,7 @@ int main(void)
 		ROW(many_units_take_turns),
 		ROW(a_silent_port_has_more_asked_at_once),
 		ROW(turns_that_are_lost_with_a_connection_are_given_anew),
+		ROW(late_answers_make_fewer_turns_for_a_while),
 		ROW(units_that_hang_do_not_keep_the_others_waiting),
 	};
 
