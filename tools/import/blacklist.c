@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 
 #include "machine.h"
@@ -29,20 +30,27 @@ struct disk {
 
 /* ---- which disks an entry is for ---- */
 
-/* @entry: NULL finds all */
+/* Returns as regcomp(). A star alone is all, as Red Hat's reads it. */
+static int compile(const struct conf_entry *entry, regex_t *out)
+{
+	const char *text = entry->value + (entry->value[0] == '!');
+
+	return regcomp(out, strcmp(entry->value, "*") == 0 ? ".*" : text, REG_EXTENDED | REG_NOSUB);
+}
+
+/* @entry: NULL finds all; one that is no regular expression finds nothing */
 static bool finds(const struct conf_entry *entry, const char *text)
 {
-	const bool negated = entry && entry->value[0] == '!';
 	regex_t regex;
 	bool found;
 
-	if (!entry || strcmp(entry->value, "*") == 0) /* as Red Hat's reads it */
+	if (!entry)
 		return true;
-	if (regcomp(&regex, entry->value + negated, REG_EXTENDED | REG_NOSUB) != 0)
+	if (compile(entry, &regex) != 0)
 		return false;
 	found = regexec(&regex, text, 0, NULL, 0) == 0;
 	regfree(&regex);
-	return found != negated;
+	return found != (entry->value[0] == '!');
 }
 
 static bool is_device(const struct conf_entry *entry)
@@ -215,16 +223,45 @@ static void take_entry(struct plan *plan, const struct conf *conf, const struct 
 	}
 }
 
+/* Nobody can tell which disks were meant. Returns whether it was told. */
+static bool tell_mistake(struct plan *plan, const struct conf_entry *entry, const char *what)
+{
+	static const char *const keys[] = { "devnode", "wwid", "vendor", "product", "protocol" };
+	size_t key = 0;
+	char reason[100];
+	regex_t regex;
+	int code;
+
+	while (key < ARRAY_SIZE(keys) && strcmp(keys[key], entry->key) != 0)
+		key++;
+	if (key == ARRAY_SIZE(keys))
+		return false;
+	code = compile(entry, &regex);
+	if (code == 0) {
+		regfree(&regex);
+		return false;
+	}
+	regerror(code, &regex, reason, sizeof(reason));
+	plan_tell(plan, PLAN_LOST, what,
+		  "is no regular expression (%s), and counts for no disk: mend it, and import again",
+		  reason);
+	return true;
+}
+
 void import_blacklist(struct plan *plan, const struct conf *conf, const char *root)
 {
 	for (size_t i = 0; i < conf->count; i++) {
 		const struct conf_entry *entry = &conf->entries[i];
 		cleanup(freep) char *what = plan_format("%s: %s %s (%s:%u)", entry->section, entry->key,
 							entry->value, entry->file, entry->line);
+		const bool listed = strcmp(entry->section, "blacklist") == 0;
 
-		if (strcmp(entry->section, "blacklist") == 0)
+		if ((!listed && strcmp(entry->section, EXCEPTIONS) != 0) ||
+		    tell_mistake(plan, entry, what))
+			continue;
+		if (listed)
 			take_entry(plan, conf, entry, root, what);
-		else if (strcmp(entry->section, EXCEPTIONS) == 0 && strcmp(entry->key, "wwid") != 0)
+		else if (strcmp(entry->key, "wwid") != 0)
 			plan_tell(plan, PLAN_NOT_NEEDED, what, "what is not left out becomes a map");
 	}
 }
