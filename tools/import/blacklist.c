@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * An exception takes back what the blacklist says by the same kind of entry, and both are regular
- * expressions. What pathd.conf cannot say as a rule is said for the iSCSI units that are there.
+ * expressions. What pathd.conf cannot say as a rule is said for the units that are there.
  */
 #include "blacklist.h"
 
@@ -19,10 +19,11 @@
 
 #define SIGNS "!^$.[]*+?(){}|\\" /* of regular expressions */
 #define EXCEPTIONS "blacklist_exceptions"
+#define OTHER_TRANSPORTS "write `exclude = TRANSPORT:*/*` to [claim], as `pathctl session list` names it"
 
 /** What entries are compared with. */
 struct disk {
-	const char *name;
+	const char *name; /* or its protocol */
 	const char *wwid;
 	const char *vendor;
 	const char *product;
@@ -123,6 +124,37 @@ static char *read_inquiry(const char *disk, const char *field)
 	return text;
 }
 
+/* Of other transports than iSCSI only a unit with two disks does. */
+static bool would_be_mapped(const glob_t *disks, const char *disk)
+{
+	cleanup(freep) char *own = machine_line("%s/device/wwid", disk);
+
+	if (machine_is_iscsi(disk))
+		return true;
+	for (size_t i = 0; own[0] && i < disks->gl_pathc; i++) {
+		cleanup(freep) char *other = machine_line("%s/device/wwid", disks->gl_pathv[i]);
+
+		if (disks->gl_pathv[i] != disk && strcmp(own, other) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* One with a map is in use: `devnode "^sda"` may find one of its paths, by the chance of a boot. */
+static bool has_map(const char *maps, const char *disk, const char *wwid)
+{
+	glob_t holders = machine_find("%s/holders/dm-*", disk);
+	bool found = wwid && machine_has_map(maps, wwid);
+
+	for (size_t i = 0; i < holders.gl_pathc; i++) {
+		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", holders.gl_pathv[i]);
+
+		found |= strncmp(uuid, "mpath-", 6) == 0;
+	}
+	globfree(&holders);
+	return found;
+}
+
 /* Returns whether there was one. */
 static bool leave_units_out(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			    const char *root, const char *what)
@@ -133,16 +165,20 @@ static bool leave_units_out(struct plan *plan, const struct conf *conf, const st
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		const char *path = disks.gl_pathv[i];
-		cleanup(freep) char *wwid = machine_is_iscsi(path) ? read_wwid(path) : NULL;
+		cleanup(freep) char *wwid = read_wwid(path);
 		cleanup(freep) char *vendor = read_inquiry(path, "vendor");
 		cleanup(freep) char *product = read_inquiry(path, "model");
-		const struct disk disk = { strrchr(path, '/') + 1, wwid, vendor, product };
+		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
 
-		/* One with a map is in use: `devnode "^sda"` may find one of its paths, by the chance of a boot. */
-		if (!wwid || machine_has_map(maps, wwid) || !is_for(conf, entry, &disk) ||
-		    is_excepted(conf, entry, &disk))
+		if (has_map(maps, path, wwid) || !is_for(conf, entry, &disk) ||
+		    is_excepted(conf, entry, &disk) || !would_be_mapped(&disks, path))
 			continue;
-		leave_out(plan, what, wwid);
+		if (wwid)
+			leave_out(plan, what, wwid);
+		else
+			plan_tell(plan, PLAN_LOST, what,
+				  "%s has no number for an identity: write `exclude = %s/%s` to [claim]",
+				  disk.name, vendor, product);
 		any = true;
 	}
 	globfree(&disks);
@@ -185,14 +221,35 @@ static void take_device(struct plan *plan, const struct conf *conf, const struct
 	}
 }
 
-static void take_protocol(struct plan *plan, const struct conf_entry *entry, const char *what)
+static void take_protocol(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+			  const char *what)
 {
-	if (strstr(entry->value, "iscsi"))
-		plan_tell(plan, PLAN_LOST, what,
-			  "pathd is for iSCSI: transports = none in [claim] ends all maps");
-	else
-		plan_tell(plan, PLAN_NOT_NEEDED, what,
-			  "pathd takes iSCSI only, unless [claim] says more");
+	static const struct {
+		const char *protocol;
+		const char *exclude; /* NULL: see @why */
+		const char *why;
+	} rows[] = {
+		{ "scsi:iscsi", NULL, "pathd is for iSCSI: transports = none in [claim] ends all maps" },
+		{ "scsi:fcp", "fc:*/*", NULL },
+		{ "scsi:sas", "sas:*/*", NULL },
+		{ "scsi:srp", NULL, OTHER_TRANSPORTS },
+		{ "scsi:unspec", NULL, OTHER_TRANSPORTS },
+	};
+	bool any = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		const struct disk disk = { .name = rows[i].protocol };
+
+		if (!is_for(conf, entry, &disk) || is_excepted(conf, entry, &disk))
+			continue;
+		any = true;
+		if (rows[i].exclude && plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
+			plan_tell(plan, PLAN_TAKEN, what, "[claim] exclude = %s", rows[i].exclude);
+		else
+			plan_tell(plan, PLAN_LOST, what, "%s", rows[i].why ?: OTHER_TRANSPORTS);
+	}
+	if (!any)
+		plan_tell(plan, PLAN_NOT_NEEDED, what, "it leaves out nothing that pathd makes maps of");
 }
 
 /* The name of a disk changes with each boot: what counts is which unit has it now. */
@@ -200,7 +257,7 @@ static void take_name(struct plan *plan, const struct conf *conf, const struct c
 		      const char *root, const char *what)
 {
 	if (!leave_units_out(plan, conf, entry, root, what))
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "no iSCSI disk is left alone for its name");
+		plan_tell(plan, PLAN_NOT_NEEDED, what, "no disk that would get a map is left alone for its name");
 }
 
 static void take_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
@@ -215,7 +272,7 @@ static void take_entry(struct plan *plan, const struct conf *conf, const struct 
 	} else if (strcmp(entry->key, "devnode") == 0) {
 		take_name(plan, conf, entry, root, what);
 	} else if (strcmp(entry->key, "protocol") == 0) {
-		take_protocol(plan, entry, what);
+		take_protocol(plan, conf, entry, what);
 	} else if (strcmp(entry->key, "property") == 0) {
 		plan_tell(plan, PLAN_NOT_NEEDED, what, "pathd does not ask udev");
 	} else {

@@ -184,8 +184,14 @@ static const struct row conf_rows[] = {
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid " WWID "\n}",
 	  PLAN_NOT_NEEDED, "an exception" },
 	{ "blacklist {\nwwid \".*\"\n}", PLAN_LOST, "single identities" },
-	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_NOT_NEEDED, "no iSCSI disk" },
+	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_NOT_NEEDED, "left alone for its name" },
 	{ "blacklist {\nprotocol \"scsi:iscsi\"\n}", PLAN_LOST, "transports = none" },
+	{ "blacklist {\nprotocol \"scsi:fcp\"\n}", PLAN_TAKEN, "exclude = fc:*/*\n" },
+	{ "blacklist {\nprotocol \".*\"\n}", PLAN_LOST, "transports = none" },
+	{ "blacklist {\nprotocol \".*\"\n}\nblacklist_exceptions {\nprotocol \"scsi:(fcp|iscsi)\"\n}",
+	  PLAN_TAKEN, "[claim]\nexclude = sas:*/*\n" },
+	{ "blacklist {\nprotocol \"scsi:unspec\"\n}", PLAN_LOST, "exclude = TRANSPORT" },
+	{ "blacklist {\nprotocol nvme\n}", PLAN_NOT_NEEDED, "leaves out nothing" },
 	{ "blacklist {\ndevice {\nvendor HP\nproduct \"A.C\" # tail\n}\n}", PLAN_TAKEN,
 	  "exclude = *HP*/*A?C*\n" },
 	{ "blacklist_exceptions {\ndevnode \"^sda$\"\n}", PLAN_NOT_NEEDED, "becomes a map" },
@@ -591,6 +597,24 @@ static void a_disk_that_is_left_alone_is_known_by_its_unit(void **state)
 	assert_null(strstr(text, "5000"));
 }
 
+static void so_is_one_of_another_transport_that_has_two_paths(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_disk(state);
+	put_file(*state, "sys/block/sdc/device/wwid", "naa.5000\n");
+	put_file(*state, "etc/multipath.conf", "blacklist {\ndevnode \"^sd[a-z]$\"\n}");
+	assert_has(*state, "[map 35000]\nuse = no\n", true);
+	put_file(*state, "sys/block/sdb/device/wwid", "t10.LIO-ORG one\n");
+	free(import(*state, &plan));
+	assert_told(&plan, PLAN_LOST, "devnode", "sdb has no number");
+	put_file(*state, "sys/block/sdb/holders/dm-0/dm/uuid", "mpath-1LIO-ORG_one\n");
+	plan_free(&plan);
+	free(import(*state, &plan));
+	for (size_t i = 0; i < plan.line_count; i++)
+		assert_int_not_equal(plan.lines[i].verdict, PLAN_LOST);
+}
+
 static void maps_of_other_transports_have_somebody(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -636,6 +660,7 @@ int main(void)
 		TEST(maps_keep_their_names),
 		TEST(exceptions_keep_their_maps),
 		TEST(a_disk_that_is_left_alone_is_known_by_its_unit),
+		TEST(so_is_one_of_another_transport_that_has_two_paths),
 		TEST(maps_of_other_transports_have_somebody),
 		TEST(nothing_comes_of_nothing),
 	};
