@@ -198,7 +198,7 @@ static const struct {
 	{ "retain_attached_hw_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
 	{ "find_multipaths", PLAN_NOT_NEEDED,
 	  "each iSCSI unit becomes a map, unless somebody uses its disk as it is" },
-	{ "dev_loss_tmo", PLAN_NOT_NEEDED, "it is for Fibre Channel" },
+	{ "dev_loss_tmo", PLAN_NOT_NEEDED, "iSCSI has no such timer" },
 	{ "fast_io_fail_tmo", PLAN_NOT_NEEDED, "path-timeout of [session] counts" },
 	{ "flush_on_last_del", PLAN_NOT_NEEDED, "a map whose last path was logged out ends" },
 	{ "queue_without_daemon", PLAN_NOT_NEEDED, "the kernel queues while pathd is away" },
@@ -225,8 +225,35 @@ static const char *const taken[] = {
 	"path_checker",         "polling_interval",
 };
 
+#define MARGINAL "marginal-failures of [map] keeps a path back that fails often"
+#define OWNER "a rule of udev gives the map its owner and mode"
+
+/* These are lost where they are switched on. */
+static const char *const switches[][2] = {
+	{ "skip_kpartx", "the rules of kpartx make devices of a map's partitions" },
+	{ "max_sectors_kb", "a rule of udev sets queue/max_sectors_kb of the disks" },
+	{ "uid", OWNER },
+	{ "gid", OWNER },
+	{ "mode", OWNER },
+	{ "delay_watch_checks", MARGINAL },
+	{ "delay_wait_checks", MARGINAL },
+	{ "san_path_err_threshold", MARGINAL },
+	{ "marginal_path_double_failed_time", MARGINAL },
+};
+
+static bool is_off(const char *value)
+{
+	return strcmp(value, "no") == 0 || strcmp(value, "off") == 0 || strcmp(value, "0") == 0;
+}
+
 static void tell_of(const struct scope *scope, const struct conf_entry *entry)
 {
+	const char *instead = look_up(switches, ARRAY_SIZE(switches), entry->key);
+
+	if (instead && !is_off(entry->value)) {
+		tell(scope, PLAN_LOST, entry, instead);
+		return;
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		if (strcmp(others[i].key, entry->key) == 0) {
 			if (others[i].why)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -164,16 +165,54 @@ static void take_names(struct plan *plan, const struct conf *conf, const char *r
 
 /* ---- maps of other transports ---- */
 
-/* Has the map a disk that no iSCSI session brought? @map: its path in sysfs */
-static bool has_other_disk(const char *map)
+/* Why pathd makes no map of a disk (a path in sysfs); NULL: it does. */
+static const char *obstacle(const char *disk)
 {
-	glob_t disks = machine_find("%s/slaves/*", map);
-	bool found = false;
+	cleanup(freep) char *real = realpath(disk, NULL);
+	const char *device = real ? strstr(real, "/devices/") : NULL;
 
-	for (size_t i = 0; i < disks.gl_pathc; i++)
-		found |= !machine_is_iscsi(disks.gl_pathv[i]);
+	if (strncmp(strrchr(disk, '/'), "/sd", 3) != 0)
+		return "pathd drives SCSI disks only: keep multipathd, and set beside-multipathd = yes";
+	if (device && (strstr(device, "/ata") || strstr(device, "/usb")))
+		return "pathd leaves disks of ATA and USB alone: use the disk as it is, put it into the "
+		       "blacklist and end the map with `multipath -f`";
+	return NULL;
+}
+
+/* multipathd sets them by its built-in values, too. */
+static void tell_of_fibre_channel(struct plan *plan, const char *disk)
+{
+	cleanup(freep) char *real = realpath(disk, NULL);
+
+	if (real && strstr(real, "/rport-"))
+		plan_tell(plan, PLAN_LOST, "fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
+			  "pathd does not set them, so the driver's count from the next boot on: a "
+			  "rule of udev for fc_remote_ports sets others");
+}
+
+/* @map: its path in sysfs */
+static void take_transport(struct plan *plan, const char *map)
+{
+	cleanup(freep) char *name = machine_line("%s/dm/name", map);
+	cleanup(freep) char *what = plan_format("map %s, which is not of iSCSI", name);
+	glob_t disks = machine_find("%s/slaves/*", map);
+
+	for (size_t i = 0; i < disks.gl_pathc; i++) {
+		const char *disk = disks.gl_pathv[i];
+		const char *reason = obstacle(disk);
+
+		if (machine_is_iscsi(disk))
+			continue;
+		if (reason) {
+			plan->lacks_map = true;
+			plan_tell(plan, PLAN_LOST, what, "%s", reason);
+			continue;
+		}
+		plan_set(plan, "claim", "transports", "auto", NULL);
+		plan_tell(plan, PLAN_TAKEN, what, "[claim] transports = auto");
+		tell_of_fibre_channel(plan, disk);
+	}
 	globfree(&disks);
-	return found;
 }
 
 /* Nobody would look after them when multipathd has ended. */
@@ -183,13 +222,9 @@ static void take_transports(struct plan *plan, const char *root)
 
 	for (size_t i = 0; i < maps.gl_pathc; i++) {
 		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", maps.gl_pathv[i]);
-		cleanup(freep) char *name = machine_line("%s/dm/name", maps.gl_pathv[i]);
-		cleanup(freep) char *what = plan_format("map %s, which is not of iSCSI", name);
 
-		if (strncmp(uuid, "mpath-", 6) != 0 || !has_other_disk(maps.gl_pathv[i]))
-			continue;
-		plan_set(plan, "claim", "transports", "auto", NULL);
-		plan_tell(plan, PLAN_TAKEN, what, "[claim] transports = auto");
+		if (strncmp(uuid, "mpath-", 6) == 0)
+			take_transport(plan, maps.gl_pathv[i]);
 	}
 	globfree(&maps);
 }

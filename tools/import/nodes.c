@@ -149,6 +149,9 @@ static void take_auth(struct plan *plan, const struct record *record, const stru
 	}
 	plan_tell(plan, PLAN_TAKEN, what, "[%s] user and secret-file", section);
 	allow_length(plan, what, secret);
+	if (keys == &node_auth && !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
+		plan_tell(plan, PLAN_LOST, "chap_algs without MD5",
+			  "pathd offers it last: algorithms in [chap] says which, for all targets");
 	if (record_get(record, keys->password_in)[0]) {
 		take_mutual(plan, record, keys, section, name);
 	} else if (keys == &node_auth) {
@@ -191,6 +194,10 @@ static void take_source(struct plan *plan, const struct record *record)
 		return;
 	}
 	plan_tell(plan, PLAN_TAKEN, what, "[%s]", section);
+	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
+		plan_tell(plan, PLAN_LOST, what,
+			  "use_discoveryd: pathd does not log in to targets that come; `pathctl login "
+			  "--persistent` does");
 	take_auth(plan, record, &source_auth, section, name);
 }
 

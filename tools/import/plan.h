@@ -41,6 +41,7 @@ struct plan {
 	struct plan_setting *settings;
 	size_t setting_count;
 	bool lacks_login; /* one that is needed is lost, or its credentials are */
+	bool lacks_map;   /* one that is there would have nobody */
 };
 
 void plan_free(struct plan *plan); /* for cleanup(), too */

@@ -79,6 +79,9 @@ static enum status run(struct context *context, const struct arguments *argument
 		return complain(context, "--force does without",
 				"nothing was changed: a login that this host needs is lost, or its "
 				"credentials are");
+	if (!forced && changes_over && plan.lacks_map)
+		return complain(context, "--files-only leaves the maps to multipathd",
+				"nothing was changed: this host has a map that pathd does not drive");
 	if (!forced && import_drops_logins(&plan, root))
 		return complain(context, "--force does without",
 				"nothing was changed: " IMPORT_FILE " has logins that open-iscsi has "

@@ -137,6 +137,9 @@ static const struct row node_rows[] = {
 	{ "node.startup = manual\nnode.conn[0].startup = automatic", PLAN_TAKEN, LOGIN },
 	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret", PLAN_TAKEN,
 	  "allow-none = yes" },
+	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret\n"
+	  "node.session.auth.chap_algs = SHA3-256,SHA256",
+	  PLAN_LOST, "algorithms in [chap]" },
 	{ "iface.transport_name = iser", PLAN_LOST, "no other transport than tcp" },
 	{ "iface.initiatorname = iqn.2026-01.org.example:b", PLAN_LOST, "initiator name" },
 };
@@ -160,6 +163,10 @@ static const struct row conf_rows[] = {
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_TAKEN, "no-path = queue\n" },
 	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_TAKEN,
 	  "no-path = fail\n" },
+	{ "defaults {\nskip_kpartx yes\n}", PLAN_LOST, "partitions" },
+	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "no such option" },
+	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_LOST, "max_sectors_kb" },
+	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_LOST, "owner and mode" },
 	{ "defaults {\nfailback 30\n}", PLAN_LOST, "immediate is taken" },
 	{ "defaults {\npath_checker directio\n}", PLAN_TAKEN, "verify-with = read\n" },
 	{ "defaults {\nno_path_retry fail\n}\noverrides {\nno_path_retry queue\n}", PLAN_TAKEN,
@@ -627,6 +634,46 @@ static void maps_of_other_transports_have_somebody(void **state)
 	assert_non_null(strstr(text, "[claim]\ntransports = auto\n"));
 }
 
+static void what_maps_of_other_transports_lose_is_told(void **state)
+{
+	static const struct {
+		const char *disk, *why;
+		bool lacks_map;
+	} rows[] = {
+		{ "host2/rport-2:0-1/target2:0:0/2:0:0:1/block/sdc", "fc_remote_ports", false },
+		{ "ata1/host0/target0:0:0/0:0:0:0/block/sda", "ATA and USB", true },
+		{ "nvme/nvme0/nvme0n1", "SCSI disks only", true },
+	};
+	char path[512], link[512];
+
+	put_map(*state, "mpatha\n");
+	put_file(*state, "sys/block/dm-0/slaves/.folder", "");
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		cleanup(plan_free) struct plan plan = { 0 };
+
+		snprintf(path, sizeof(path), "sys/devices/pci/%s/dev", rows[i].disk);
+		put_file(*state, path, "");
+		snprintf(path, sizeof(path), "%s/sys/devices/pci/%s", (char *)*state, rows[i].disk);
+		snprintf(link, sizeof(link), "%s/sys/block/dm-0/slaves%s", (char *)*state,
+			 strrchr(rows[i].disk, '/'));
+		assert_int_equal(symlink(path, link), 0);
+		free(import(*state, &plan));
+		assert_told(&plan, PLAN_LOST, "", rows[i].why);
+		assert_int_equal(plan.lacks_map, rows[i].lacks_map);
+		unlink(link);
+	}
+}
+
+static void logins_to_all_that_a_portal_finds_are_told(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/iscsi/send_targets/192.0.2.10,3260/st_config",
+		 "discovery.sendtargets.address = 192.0.2.10\ndiscovery.sendtargets.use_discoveryd = Yes\n");
+	free(import(*state, &plan));
+	assert_told(&plan, PLAN_LOST, "discovery at 192.0.2.10", "use_discoveryd");
+}
+
 static void nothing_comes_of_nothing(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -662,6 +709,8 @@ int main(void)
 		TEST(a_disk_that_is_left_alone_is_known_by_its_unit),
 		TEST(so_is_one_of_another_transport_that_has_two_paths),
 		TEST(maps_of_other_transports_have_somebody),
+		TEST(what_maps_of_other_transports_lose_is_told),
+		TEST(logins_to_all_that_a_portal_finds_are_told),
 		TEST(nothing_comes_of_nothing),
 	};
 
