@@ -100,6 +100,24 @@ static bool is_in_by_former(const struct session *session)
 	return session->former.options && session->nexus.number != 0;
 }
 
+/* While it is in: how it came in. A target need not have asked, and no kernel keeps whether it has. */
+static const char *auth_of(const struct session *session, const struct store_options *options)
+{
+	const struct config_chap *chap = &session->nexus.manager->setup.config->chap;
+	const struct session_link *link = &session->link;
+
+	if (session->nexus.number == 0)
+		return options_auth_name(options);
+	if (link->auth == STORE_AUTH_CHAP && session->logins == 0 &&
+	    (session->was_others || (chap->allow_none && !chap->required)))
+		return "unknown";
+	if (options->credentials.auth != STORE_AUTH_NONE &&
+	    (session->logins == 0 ? link->auth == STORE_AUTH_NONE :
+				    link->negotiated && link->negotiated->chap_algorithm == 0))
+		return "none";
+	return options_auth_name(options);
+}
+
 static void put_auth(struct json_object *out, const struct session *session)
 {
 	const struct store_options *options =
@@ -107,7 +125,7 @@ static void put_auth(struct json_object *out, const struct session *session)
 
 	put_text(out, "initiator", session->identity.initiator_name);
 	put_text_if(out, "own_initiator", options ? options->own_name : NULL);
-	put_text(out, "auth", options ? options_auth_name(options) : "unset");
+	put_text(out, "auth", options ? auth_of(session, options) : "unset");
 	put_text(out, "chap_user",
 		 options ? options_user(options, session->identity.initiator_name) : "");
 	put_text(out, "auth_source",

@@ -93,6 +93,9 @@ check "may be allowed" ctl reload
 refused "but the target must prove itself where that is asked" "AuthMethod|uthentication" 1 with_secret \
 	--target-user target-name --target-secret-file "$work/target"
 check "and is then left out" with_secret --one-way
+unasked=$(ctl session list --json | jq '[.sessions[] | select(.target | endswith(".digest")) | select(.chap_user == "alice")][0]')
+equals "which the session shows" "$(jq -r .auth <<<"$unasked")" none
+check "also to people" eval 'ctl session show "$(jq .id <<<"$unasked")" | grep "none as alice.*without its secret"'
 
 refused "an unknown target is named" "iqn.2026-01.org.example:nobody" 1 ctl login iqn.2026-01.org.example:nobody
 refused "a bad portal is named" "." 1 ctl portal add 127.0.0.1:99999

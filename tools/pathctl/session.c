@@ -127,14 +127,26 @@ static void print_traffic(const struct screen *screen, struct json_object *stats
 	tree_note(screen, "", "traffic", text);
 }
 
+static const char *auth_remark(struct json_object *session)
+{
+	const char *auth = text_of(session, "auth");
+
+	if (flag_of(session, "former"))
+		return ", of before: what was given since has not let it in yet";
+	if (strcmp(auth, "unknown") == 0)
+		return ": it was taken over, and the target need not have asked for the secret";
+	return strcmp(auth, "none") == 0 && *text_of(session, "chap_user") ?
+		       ": it came in without its secret" :
+		       "";
+}
+
 static void print_auth(const struct screen *screen, struct json_object *session)
 {
 	const char *user = text_of(session, "chap_user");
 	char text[400];
 
 	snprintf(text, sizeof(text), "%s%s%s (%s)%s", text_of(session, "auth"), *user ? " as " : "",
-		 user, text_of(session, "auth_source"),
-		 flag_of(session, "former") ? ", of before: what was given since has not let it in yet" : "");
+		 user, text_of(session, "auth_source"), auth_remark(session));
 	tree_note(screen, "", "auth", text);
 }
 

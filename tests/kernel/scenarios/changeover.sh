@@ -75,6 +75,7 @@ check "pathd has the map with two paths" wait_until 30 whole
 equals "the sessions are the same" "$(kernel_sessions)" "$sessions"
 equals "the map is the same device under the same name" "$(dmsetup info -c --noheadings -o name,uuid,minor)" "$before"
 equals "without a login" "$(ctl session list --json | jq '[.sessions[].logins] | add')" 0
+equals "so nobody knows whether a secret was asked for" "$(ctl session list --json | jq -r '.sessions[0].auth')" unknown
 persistent() { [ "$(ctl persistent list --names | wc -l)" = 2 ]; }
 check "both logins are persistent" wait_until 10 persistent
 drops() { [ "$(ctl session list --json | jq '[.sessions[].drops] | add')" -ge "$1" ]; } # N: or more
