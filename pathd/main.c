@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <systemd/sd-event.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
@@ -459,6 +460,21 @@ static int check_config(const struct options *options)
 	return EXIT_SUCCESS;
 }
 
+static int check_secret(const struct options *options)
+{
+	cleanup(config_freep) struct config *config = NULL;
+	struct fault fault = { 0 };
+	struct secret secret;
+
+	if (options_load_config(options, &config, &fault) == 0 &&
+	    secret_read_fd(STDIN_FILENO, config->chap.exceptions, &secret, &fault) == 0) {
+		secret_wipe(&secret);
+		return EXIT_SUCCESS;
+	}
+	fprintf(stderr, "pathd: %s%s\n", config ? "the secret " : "", fault.text);
+	return EXIT_FAILURE;
+}
+
 static int restore_state(const struct options *options)
 {
 	cleanup(config_freep) struct config *config = NULL;
@@ -498,6 +514,8 @@ int main(int argc, char **argv)
 		return EXIT_SUCCESS;
 	case OPTIONS_CHECK_CONFIG:
 		return check_config(&options);
+	case OPTIONS_CHECK_SECRET:
+		return check_secret(&options);
 	case OPTIONS_RESTORE_STATE:
 		return restore_state(&options);
 	case OPTIONS_RUN:

@@ -18,7 +18,7 @@
 
 enum {
 	OPTION_CONFIG = 256, OPTION_PLANE, OPTION_RUN_DIR, OPTION_STATE_DIR, OPTION_LOG_LEVEL,
-	OPTION_CHECK_CONFIG, OPTION_HELP_CONFIG, OPTION_RESTORE_STATE, OPTION_EARLY,
+	OPTION_CHECK_CONFIG, OPTION_CHECK_SECRET, OPTION_HELP_CONFIG, OPTION_RESTORE_STATE, OPTION_EARLY,
 };
 
 static const struct option long_options[] = {
@@ -29,6 +29,7 @@ static const struct option long_options[] = {
 	{ "log-level", required_argument, NULL, OPTION_LOG_LEVEL },
 	{ "early", no_argument, NULL, OPTION_EARLY },
 	{ "check-config", no_argument, NULL, OPTION_CHECK_CONFIG },
+	{ "check-secret", no_argument, NULL, OPTION_CHECK_SECRET },
 	{ "help-config", no_argument, NULL, OPTION_HELP_CONFIG },
 	{ "restore-state", no_argument, NULL, OPTION_RESTORE_STATE },
 	{ "version", no_argument, NULL, 'V' },
@@ -48,6 +49,7 @@ void options_print_help(void)
 	       "  --log-level LEVEL   error, warning, notice, info or debug\n"
 	       "  --early             at boot: run without the state folder, until another takes over\n"
 	       "  --check-config      say what would keep it from starting here, and exit\n"
+	       "  --check-secret      say why it would refuse the secret on standard input, and exit\n"
 	       "  --help-config       print all configuration options, and exit\n"
 	       "  --restore-state     go back to the copy of a damaged state database, and exit\n"
 	       "  --version           print the version, and exit\n"
@@ -84,6 +86,9 @@ int options_parse(int argc, char **argv, struct options *out, struct fault *faul
 			break;
 		case OPTION_CHECK_CONFIG:
 			options.action = OPTIONS_CHECK_CONFIG;
+			break;
+		case OPTION_CHECK_SECRET:
+			options.action = OPTIONS_CHECK_SECRET;
 			break;
 		case OPTION_HELP_CONFIG:
 			options.action = OPTIONS_HELP_CONFIG;
