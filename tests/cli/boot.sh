@@ -93,6 +93,19 @@ equals "or to its router" "$(told 'dev vlan100.2')" \
 	"address add 2001:db8::9/64 dev vlan100.2;-6 route append 2001:db8:1::1 via fe80::1 dev vlan100.2;"
 equals "which is not taken without a carrier" "$(cat "$work"/root/proc/sys/net/*/conf/*/* | xargs)" "1 1"
 
+rm "$work/root/bin/ip.told"
+put proc/sys/net/ipv6/conf/eno1/ignore_routes_with_linkdown 0
+ipv6() { # SPECIFICATION…
+	put proc/cmdline "pathd.login=[2001:db8:1::1],$target ${*/#/ip=}"
+	PATH=$work/root/bin:$PATH "$boot" network 2>&1
+}
+install /bin/false "$work/root/bin/ipconfig"
+equals "ip= takes IPv6" "$(ipv6 '[2001:db8::9]::[fe80::1]:56:host:eno1:none' '[2001:db8:2::9]:::::enp129s0f1np1:none')" ""
+equals "with a router" "$(told eno1)" \
+	"link set eno1 up;address add 2001:db8::9/56 dev eno1;-6 route append ::/0 via fe80::1 dev eno1;"
+equals "or without" "$(told enp129)" "link set enp129s0f1np1 up;address add 2001:db8:2::9/64 dev enp129s0f1np1;"
+equals "but not without an interface" "$(ipv6 '[2001:db8::9]:::64')" "pathd-boot: ip=[2001:db8::9]:::64: must name its interface"
+
 put etc/iscsi/initiatorname.iscsi "# its own" InitiatorName=iqn.2026-01.org.example:host
 put etc/pathd/known-maps "35000c50000000001 near" "20010a5b6c7d8e9f0 far protected" "3600-1a2b3c4d weak"
 put etc/pathd/boot "# a comment" "  pathd.login=me:a b@192.0.2.1,$target"
