@@ -323,6 +323,16 @@ static bool is_excluded(const struct path *path, const struct finding *found)
 	return map_excludes(path);
 }
 
+/* Also one of multipathd's that is still there, whose other paths may be away just now. */
+static bool had_map(struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	const char *wwid = path->dsm.unit.identity.wwid;
+
+	return map_record_for(manager, path) || known_name(manager, wwid) ||
+	       (path->dsm.unit.identity.worldwide && map_was_there(manager, wwid));
+}
+
 void map_place_path(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
@@ -363,8 +373,7 @@ void map_place_path(struct path *path)
 		mark_begin(found.map, path);
 	} else if (found.map) {
 		join(found.map, path);
-	} else if (verdict == CONFIG_TAKES_PAIRS && !map_record_for(manager, path) &&
-		   !known_name(manager, path->dsm.unit.identity.wwid) &&
+	} else if (verdict == CONFIG_TAKES_PAIRS && !had_map(path) &&
 		   (another = find_another(path)) != DSM_JOIN_MEMBER) {
 		wait_for_another(path, another, found.lookalike);
 	} else {
