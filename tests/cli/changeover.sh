@@ -23,6 +23,7 @@ program systemctl <<'SCRIPT'
 echo "$*" >>told
 case "$*" in
 "is-active --quiet multipathd.service") [ ! -e no-multipathd ] ;;
+"is-active --quiet pathd.service") [ -e pathd-runs ] ;;
 "is-active "*) exit 3 ;;
 "restart pathd.service") while [ -e slow ] && [ ! -e go ]; do sleep 0.1; done ;;
 esac
@@ -39,23 +40,32 @@ session)
 	done
 	echo "3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
 path) echo HEADING ;;
-map) printf '%s\n' HEADING; [ -e no-maps ] || echo one ;;
+map)
+	echo HEADING
+	[ ! -e no-maps ] || exit 0
+	[[ $4 != identity,* ]] || printf '3600a  '
+	[ -e other-map ] && echo dm-7 || echo dm-0 ;;
+status) echo "\"plane\": \"$([ -e engine ] && echo engine || echo kernel)\"," ;;
+ipsec) echo HEADING; [ ! -e ipsec ] || echo 192.0.2.1:3260 ;;
 node) echo '"name": "iqn.2026-01.org.example:host"' ;;
 esac
 SCRIPT
 program dmsetup <<'SCRIPT'
 [ ! -e no-maps-at-all ] || exec echo No devices found
+[[ $* != *uuid ]] || exec echo "$([ -e beside ] && echo pathd || echo mpath)-3600a"
+[ "$1" != info ] || exec printf '%s\n' dm-0:one dm-1:volume
 echo "one: 0 8 multipath 2 0 0 0 1 1 A 0 2 0 8:0 A 0 8:16 A 0"
 SCRIPT
-program iscsiadm <<<'echo "iscsiadm $*" >>told'
-for name in pathd iscsid multipathd udevadm; do program $name </dev/null; done
+program iscsiadm <<<'echo "iscsiadm $*" >>told; [ ! -e no-record ] || [ $# != 6 ]'
+program multipathd <<<'[ "$1" != show ] || [ -e blacklisted ] || echo 3600a one'
+for name in pathd iscsid udevadm; do program $name </dev/null; done
 
 changeover() { # WAY
 	PATH=$work/bin:$PATH PATIENCE=1 unshare --mount bash -c '
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/bin"/{told,go,slow,no-*}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
+begin() { rm -f "$work/bin"/{told,go,slow,no-*,pathd-runs,other-map,engine,ipsec,beside,blacklisted}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
 told() { grep -c -- "$1" "$work/bin/told"; } # PATTERN
 is_told() { [ "$(told "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -82,6 +92,22 @@ equals "to multipathd" "$(told '^start multipathd')" 1
 begin no-maps no-multipathd
 refused "where no multipathd ran" "who had them has them again" 1 changeover import
 equals "none is started" "$(told '^start multipathd')" 0
+begin other-map
+mkdir "$work/run/pathd/claimed" && touch "$work/run/pathd/claimed/naa.600a"
+refused "another map does not stand for it, and it is named" "map one: " 1 changeover import
+equals "its disks are not pathd's any more" "$(ls "$work/run/pathd/claimed")" ""
+begin other-map pathd-runs
+refused "a pathd that had maps goes on" "and goes on" 1 changeover import
+begin engine no-maps-at-all
+refused "the engine plane takes nothing over" "not run with the kernel plane" 1 changeover import
+
+begin
+for session in 2 3; do
+	mkdir -p "$work/class/iscsi_host/host$session"/{session,scsi_host/host} "$work/class/iscsi_session/session$session"
+	ln -s "../../iscsi_host/host$session/session" "$work/class/iscsi_session/session$session/device"
+	echo qla4xxx >"$work/class/iscsi_host/host$session/scsi_host/host/proc_name"
+done
+check "sessions of cards are nobody's to take" changeover import
 
 begin slow
 setsid bash -c "$(declare -f changeover); work=$work source=$source; changeover import" >/dev/null 2>&1 &
@@ -105,6 +131,25 @@ begin
 touch "$work/run/pathd/boot.log"
 refused "a host that boots by pathd stays" "in the initramfs" 1 changeover leave
 rm "$work/run/pathd/boot.log"
+
+for case in "engine:engine plane" "ipsec:need IPsec" "beside:made beside it"; do
+	begin "${case%:*}"
+	refused "${case%:*}: what the others cannot go on with stays" "${case#*:}" 1 changeover leave
+	equals "as it is" "$(told 'logout\|^restart\|mask')" 0
+done
+
+begin blacklisted no-multipathd
+refused "a map that multipathd does not look after" "pathd has them again" 1 changeover leave
+equals "keeps its sessions, and multipathd ends" "$(told 'logout --session') $(told '^mask.*multipathd')" "0 1"
+begin blacklisted
+changeover leave 2>/dev/null
+equals "unless it ran before" "$(told '^mask.*multipathd')" 0
+
+begin no-record
+check "leave" changeover leave
+equals "a new record has as many sessions" "$(told 'nr_sessions -v 2')" 1
+equals "the others are enabled before pathd is not" "$(sed -n 's/^\(en\|dis\)able //p' "$work/bin/told" | xargs)" \
+	"multipathd.service iscsid.service open-iscsi.service --now pathd.service"
 
 begin no-maps no-maps-at-all
 printf '%s\n' "InitiatorName = iqn.old" >"$work/etc/iscsi/initiatorname.iscsi"

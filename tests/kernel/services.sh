@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# For `pathctl import` and `pathctl leave`: a few lines stand in for systemctl. Sourced after lib.sh.
+#   runs PROGRAM       log_on_failure
+
+mkdir -p /usr/libexec /etc/pathd
+ln -sf "$PATHD_SOURCE/tools/changeover/pathd-changeover" /usr/libexec/
+ln -sf "$scenario_build/pathd/pathd" /usr/sbin/
+cat >/usr/bin/systemctl <<SCRIPT
+#!/bin/bash
+echo "systemctl \$*" >>$work/systemctl.log
+end() { pkill -x "\$1" && while pgrep -x "\$1" >/dev/null; do sleep 0.1; done; return 0; }
+start() { # SERVICE
+	case \$1 in
+	iscsid.service) setsid iscsid -f >>$work/iscsid.log 2>&1 </dev/null &
+		until grep -q ISCSIADM_ABSTRACT /proc/net/unix; do sleep 0.1; done ;;
+	multipathd.service) setsid multipathd -d -s >>$work/multipathd.log 2>&1 </dev/null &
+		until multipathd show daemon >/dev/null 2>&1; do sleep 0.1; done ;;
+	pathd.service) setsid pathd --plane kernel >>$work/pathd.log 2>&1 </dev/null &
+		until $scenario_build/tools/pathctl status >/dev/null 2>&1; do sleep 0.1; done ;;
+	esac
+}
+case "\$*" in
+"mask --now "* | "disable --now "*) for unit in "\${@:3}"; do [[ \$unit == *.socket ]] || end "\${unit%.service}"; done ;;
+"is-active "*) pgrep -x "\${3%.service}" >/dev/null ;;
+"start "*) start "\$2" ;;
+"restart "*) end "\${2%.service}"; start "\$2" ;;
+esac
+SCRIPT
+chmod +x /usr/bin/systemctl
+runs() { pgrep -x "$1" >/dev/null; }
+log_on_failure() {
+	[ -z "${scenario_failed:-}" ] || { cat "$work/systemctl.log"; ctl events --past; ctl session list; ctl path list
+		dmsetup table; dmsetup status; multipath -ll; tail -n 30 "$work/multipathd.log"; tail -n 20 "$work/iscsid.log"; } >&2 2>&1
+}
