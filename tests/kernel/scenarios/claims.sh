@@ -52,10 +52,10 @@ for lun in 0 1; do
 	echo running >"$(lun 0 $lun)/state"
 done
 check "running: two paths" wait_until 30 has_active "$map" 2
-before=$(path_states "$map")
 echo 1 >"$(lun 1 0)/delete"
 echo 1 >"$(lun 1 1)/delete"
-check "pulled: one path is left" wait_until 15 has_active "$map" 1
+# The port still has the unit: a check that is on its way may bring the disk back at once.
+check "pulled: the path ends" wait_until 15 grep -q "down: $map through .*LUN removed" "$work/pathd.log"
 scan=$(compgen -G "/sys/bus/pseudo/drivers/scsi_debug/adapter1/host*/scsi_host/host*/scan")
 echo "- - -" >"$scan"
 check "put back: two paths" wait_until 30 has_active "$map" 2
