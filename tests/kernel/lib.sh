@@ -155,7 +155,7 @@ session_states() { # as "LOGGED_IN FAILED"
 # Verified and mixed traffic on the map's device in the background: start_traffic SECONDS
 # [FIO-OPTION…]; end_traffic waits. Each job has one I/O outstanding: fio with more waits for all of
 # them before it looks at its rate again, so that one stuck I/O would hide all others. They do
-# $traffic_iops each, by default 40.
+# $traffic_iops each, by default 40: that takes most of a guest on a busy machine, and all else waits.
 start_traffic() {
 	local seconds=$1
 	shift

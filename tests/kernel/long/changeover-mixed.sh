@@ -4,6 +4,7 @@
 # path; and two sessions to each portal.
 export PATHD_KERNEL_SECONDS=${PATHD_KERNEL_SECONDS:-3600}
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 needs multipathd iscsid
 . "$kernel_lib/services.sh"
 

@@ -4,6 +4,7 @@
 # by itself nor refuse I/O after pathd has; and nodes that may not switch. LIO leaves the groups that a command
 # does not name as they are: here they are put on standby by hand.
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 . "$kernel_lib/reservations.sh"
 
 network 2

@@ -4,6 +4,7 @@
 # its word given, and multipathd's blacklist, both run side by side through starts, ends and
 # faults; iscsid, started beside pathd, leaves its sessions alone; what doctor says of a real machine.
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 needs multipathd iscsid
 
 blacklist() {

@@ -3,6 +3,7 @@
 # From iscsid and multipathd to pathd with `pathctl import`, and back with `pathctl leave`, under verified
 # traffic.
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 needs multipathd iscsid
 . "$kernel_lib/services.sh"
 

@@ -3,6 +3,7 @@
 # Disks of other transports than iSCSI: claimed or left alone, units that grow, hosts that go
 # offline, disks that are pulled, all under pathd. The disks are scsi_debug's.
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 
 start_udev
 load_modules dm-multipath

@@ -3,6 +3,7 @@
 # Sessions that are bound to interfaces: two here and two portals there in one subnet are four paths. One is
 # pulled, and the daemon is killed.
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 
 network 2
 load_modules bridge

@@ -3,6 +3,7 @@
 # More events than the socket for them holds, while pathd stands still: what was lost is read from
 # sysfs; and messages of programs that are not the kernel mean nothing.
 . "$(dirname "$0")/../lib.sh" "$@"
+traffic_iops=10
 
 network 2
 start_udev
