@@ -61,6 +61,7 @@ enum cause {
 	CAUSE_NO_MAP,
 	CAUSE_NO_PATH,
 	CAUSE_NO_UNIT,
+	CAUSE_NO_DEVICE,
 
 	/* What was asked for would harm somebody. */
 	CAUSE_MAP_IN_USE,

@@ -169,6 +169,8 @@ static const struct cause_row rows[] = {
 	  "`pathctl path list` shows the paths there are" },
 	{ CAUSE_NO_UNIT, 0, "no-unit", "NotFound", CAUSE_STATUS_FAILED,
 	  "the storage must show this LUN to this host's name: `pathctl node show`" },
+	{ CAUSE_NO_DEVICE, 0, "no-device", "TimedOut", CAUSE_STATUS_UNKNOWN,
+	  "its paths are there, so udev may be behind: `udevadm settle` waits for it, then ask again" },
 
 	/* What was asked for would harm somebody. */
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,

@@ -216,6 +216,9 @@ static void tell_missing(const struct unit_attach *attach, const struct progress
 	else if (!map)
 		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s is in no map: %s", place->lun,
 			  place->target_name, progress->path->last_event);
+	else if (!map_can_be_opened(map) && !map->trouble[0] && map_usable(map, NULL) > 0)
+		fault_because(fault, CAUSE_NO_DEVICE, -ETIMEDOUT, "map %s cannot be opened yet",
+			      map->record->stored.name);
 	else if (!map_can_be_opened(map))
 		fault_set(fault, -ETIMEDOUT, "map %s cannot be opened yet%s%s", map->record->stored.name,
 			  map->trouble[0] ? ": " : "", map->trouble);
