@@ -85,6 +85,16 @@ start_udev() {
 	udevd_pid=$spawned
 	wait_until 10 test -S /run/udev/control || not_ok "udevd starts" "$(tail -1 "$work/udevd.log")"
 }
+# udevd drops an order that comes before it has asked the kernel who sends it, and udevadm does not notice.
+tell_udev() { # OPTION… of udevadm control
+	local dropped try
+	for try in 1 2 3 4 5; do
+		dropped=$(grep -c 'Invalid sender' "$work/udevd.log")
+		udevadm control "$@" || return
+		[ "$(grep -c 'Invalid sender' "$work/udevd.log")" != "$dropped" ] || return 0
+	done
+	return 1
+}
 settle() { udevadm settle --timeout="${1:-30}"; }
 
 # ---- what the kernel says ----
