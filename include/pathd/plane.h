@@ -540,7 +540,7 @@ struct plane_ops {
 	void (*login_close)(struct plane *plane, uint32_t session_id);
 	/** LUNs that an adopted SCSI nexus has now; how many there are, of which @max are filled. */
 	size_t (*nexus_luns)(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
-	/** Nothing of this unit is wanted any more: its device goes. */
+	/** Nothing of this unit is wanted any more: its device goes, and no command of before makes it anew. */
 	void (*unit_forget)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** The same, unless somebody uses the device by itself. */
 	void (*unit_forget_unused)(struct plane *plane, uint32_t session_id, uint64_t lun);

@@ -249,10 +249,26 @@ void kernel_session_forget(struct plane *plane, uint32_t session_id)
 		add(plane, DEPARTURE_SESSION, session_id, 0, UNIT_PATIENCE_MS);
 }
 
+static void make_no_disk(struct plane_command *waiting, uint64_t lun)
+{
+	for (; waiting; waiting = waiting->next)
+		if (waiting->lun == lun)
+			waiting->no_new_disk = true;
+}
+
+/* What was asked of the unit before, and still waits, would bring its disk back. */
 void kernel_unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	if (kernel_session_find(plane, session_id))
-		add(plane, DEPARTURE_UNIT, session_id, lun, UNIT_PATIENCE_MS);
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	const struct departure *departure;
+
+	if (!session)
+		return;
+	make_no_disk(session->first_waiting, lun);
+	list_for_each(departure, &plane->departures, node)
+		if (departure->session_id == session_id)
+			make_no_disk(departure->first_waiting, lun);
+	add(plane, DEPARTURE_UNIT, session_id, lun, UNIT_PATIENCE_MS);
 }
 
 void kernel_unit_forget_unused(struct plane *plane, uint32_t session_id, uint64_t lun)

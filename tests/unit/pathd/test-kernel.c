@@ -93,6 +93,26 @@ static void commands_wait_until_the_queue_runs(void **state)
 	rig_heard(&rig, "claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
 }
 
+static void a_command_of_before_a_units_end_makes_no_disk(void **state)
+{
+	struct plane_command before = command(1, 5), other = command(1, 6), after = command(1, 5);
+
+	rig_attach(&rig, 1, 7);
+	plane_kernel.execute(rig.plane, &before);
+	plane_kernel.execute(rig.plane, &other);
+	plane_kernel.unit_forget(rig.plane, 1, 5);
+	plane_kernel.execute(rig.plane, &after);
+	assert_true(before.no_new_disk);
+	assert_false(other.no_new_disk);
+	assert_false(after.no_new_disk);
+	plane_kernel.unit_forget(rig.plane, 1, 5);
+	assert_true(after.no_new_disk);
+	rig_run(&rig, 20);
+	rig_attached(&rig, 1, 7);
+	rig_heard(&rig, "attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
+			"execute 101:5; ");
+}
+
 static void commands_are_refused_when_the_attach_fails(void **state)
 {
 	struct plane_command waiting = command(1, 5);
@@ -1151,6 +1171,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ALONE(commands_wait_until_the_queue_runs),
+		ALONE(a_command_of_before_a_units_end_makes_no_disk),
 		ALONE(commands_are_refused_when_the_attach_fails),
 		ALONE(commands_without_a_session_are_not_sent),
 		ALONE(an_old_word_about_a_session_is_ignored),
