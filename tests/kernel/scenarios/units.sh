@@ -124,8 +124,8 @@ check "detach" ctl unit detach "$iqn" 4
 settle
 
 # udev works off the events of a device that has ended, and stands still before the first one of this kind.
-hold_at() { # ACTION
-	echo "KERNEL==\"dm-*\", ACTION==\"$1\", PROGRAM=\"/usr/bin/flock $work/gate /bin/true\"" >/etc/udev/rules.d/01-gate.rules
+hold_at() { # ACTION [DEVICE]
+	echo "KERNEL==\"${2:-dm-*}\", ACTION==\"$1\", PROGRAM=\"/usr/bin/flock $work/gate /bin/true\"" >/etc/udev/rules.d/01-gate.rules
 	exec {gate}>"$work/gate"
 	flock "$gate"
 	tell_udev --reload --start-exec-queue
@@ -155,11 +155,12 @@ equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
 settle
 
 # The event of a path brings the map's name along. By now that may be another device's, and the number another unit's.
+own=dm-$(dmsetup info -c --noheadings -o minor "${node##*/}") # its partition has events and links, too
 tell_udev --stop-exec-queue
 dmsetup message "${node##*/}" 0 "fail_path $(dmsetup table "${node##*/}" | grep -o -m1 ' 8:[0-9]*' | head -n 1)"
 check "detach" ctl unit detach "$iqn" 4
-hold_at remove
-equals "late events of a map that has ended claim no name" "$(find /dev/mapper /dev/disk -lname '*/dm-*')" ""
+hold_at remove "$own"
+equals "late events of a map that has ended claim no name" "$(find /dev/mapper /dev/disk -lname "*/$own")" ""
 go_on
 
 # ---- without a path ----
