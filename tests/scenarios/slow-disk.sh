@@ -37,6 +37,7 @@ equals "the newer one stays" "$(xxd -s 1048576 -l 4 -p "$work/disk.img")" 222222
 # ---- many ----
 
 stamp() { # begin
+	: >"$work/stamps.out" # not what the last one said
 	"$(dirname "$0")/stamps.py" "$work/run/nbd/$map.sock" 48 >"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
 	targets_pids+=("$stamps_pid")

@@ -16,6 +16,7 @@ without_waiting() { # COMMAND…
 }
 # What comes is looked for from before.
 start_looking() { # WHAT [COUNT [PATHS]]
+	: >"$work/$1" # not what the last one said
 	python3 "$scale_py" "$@" >"$work/$1" &
 	looking_pid=$!
 	check "$1 are looked for" wait_until 60 grep -q listening "$work/$1"

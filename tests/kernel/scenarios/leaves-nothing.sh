@@ -24,7 +24,7 @@ left() { # what is still there of a guest in $work
 }
 gone() { [ -z "$(left)" ]; }
 soon() { # COMMAND…
-	for _ in $(seq 600); do
+	for _ in $(seq $((600 * checks_patience))); do
 		"$@" && return
 		sleep 0.05
 	done
@@ -51,10 +51,13 @@ check "a limit of time is kept and told" grep -q '^not ok writes: it did not end
 check "with what ran then" grep -q 'sleep 100' "$work/logs/kernel-writes/processes"
 nothing_left "after the limit"
 
+# Each guest has a file of its own: the line of an earlier one would let the signal go too soon, to a
+# shell that is just forked and still has this script's trap.
 for signal in TERM KILL; do
-	"$kernel/boot" "$work/writes.sh" "sleep 100" >"$work/out" 2>"$work/err" &
+	"$kernel/boot" "$work/writes.sh" "sleep 1000" >"$work/out.$signal" 2>"$work/err" &
 	booted=$!
-	soon grep -q "ok it writes" "$work/out" || not_ok "boots" "$(head -3 "$work/err")"
+	soon grep -qs "ok it writes" "$work/out.$signal" || not_ok "boots" "$(head -3 "$work/err")"
+	check "before SIG$signal: the guest is there" test -n "$(left)"
 	kill -$signal $booted
 	wait $booted 2>/dev/null
 	nothing_left "after SIG$signal"

@@ -61,6 +61,7 @@ check "queue" ctl map set "$map" --no-path queue
 begin_stamps() {
 	qemu-nbd --format raw --cache none --socket "$work/nbd.sock" "/dev/mapper/$map" 2>>"$work/nbd.log" &
 	nbd_pid=$!
+	: >"$work/stamps.out" # not what the last one said
 	"$PATHD_SOURCE/tests/scenarios/stamps.py" "$work/nbd.sock" 32 "$RANDOM" \
 		>"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
