@@ -126,7 +126,7 @@ power_on() { # PARAMETERS [QEMU-OPTION…]
 	qemu-system-x86_64 -accel tcg,tb-size=256 -cpu Nehalem,+rdrand -m 1024 -nodefaults -no-reboot -display none \
 		-chardev "file,id=console,path=$work/console.log,append=on" -serial chardev:console \
 		-chardev stdio,id=orders,signal=off -serial chardev:orders "${cards[@]}" "${@:2}" \
-		-kernel "$linux"/boot/vmlinuz-* -initrd "$work/initrd" \
+		-kernel "$linux/vmlinux" -initrd "$work/initrd" \
 		-append "${usual[*]} $1" \
 		<"$work/orders.in" >"$work/orders.out" 2>>"$work/qemu.log" &
 	machine=$!
