@@ -57,6 +57,15 @@ echo 1 >"$(lun 1 0)/delete"
 echo 1 >"$(lun 1 1)/delete"
 # The port still has the unit: a check that is on its way may bring the disk back at once.
 check "pulled: the path ends" wait_until 15 grep -q "down: $map through .*LUN removed" "$work/pathd.log"
+names_no_gone_disk() {
+	local number
+	path_words "$map" 0
+	for number in "${path_words[@]}"; do
+		[ -e "/sys/dev/block/$number" ] || return
+	done
+	[ ${#path_words[@]} -gt 0 ]
+}
+check "pulled: its disk leaves the table" wait_until 15 names_no_gone_disk
 scan=$(compgen -G "/sys/bus/pseudo/drivers/scsi_debug/adapter1/host*/scsi_host/host*/scan")
 echo "- - -" >"$scan"
 check "put back: two paths" wait_until 30 has_active "$map" 2
