@@ -105,6 +105,15 @@ equals "with a router" "$(told eno1)" \
 	"link set eno1 up;address add 2001:db8::9/56 dev eno1;-6 route append ::/0 via fe80::1 dev eno1;"
 equals "or without" "$(told enp129)" "link set enp129s0f1np1 up;address add 2001:db8:2::9/64 dev enp129s0f1np1;"
 equals "but not without an interface" "$(ipv6 '[2001:db8::9]:::64')" "pathd-boot: ip=[2001:db8::9]:::64: must name its interface"
+# It comes when it has been missed, or after a minute.
+{
+	read -rt 60 said
+	card late0 3
+	cat
+} < <(ipv6 '[2001:db8:3::9]:::::late0:none')
+equals "an interface that is not there is told of" "$said" \
+	"pathd-boot: ip=[2001:db8:3::9]:::::late0:none: no interface has the name late0; still waiting"
+equals "and set up when it comes" "$(told late0)" "link set late0 up;address add 2001:db8:3::9/64 dev late0;"
 
 put etc/iscsi/initiatorname.iscsi "# its own" InitiatorName=iqn.2026-01.org.example:host
 put etc/pathd/known-maps "35000c50000000001 near" "20010a5b6c7d8e9f0 far protected" "3600-1a2b3c4d weak"
