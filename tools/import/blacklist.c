@@ -7,6 +7,7 @@
 
 #include <regex.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -105,14 +106,12 @@ static void leave_out(struct plan *plan, const char *what, const char *wwid)
 		plan_tell(plan, PLAN_TAKEN, what, "[%s] use = no", section);
 }
 
-/* The identity of a disk (a path in sysfs) as multipath-tools write it; NULL: it has none. */
-static char *read_wwid(const char *disk)
+/* The kernel's @identity of a disk as multipath-tools write it; NULL: it is no number. */
+static char *format_wwid(const char *identity)
 {
-	cleanup(freep) char *text = machine_line("%s/device/wwid", disk);
-
-	if (strncmp(text, "naa.", 4) != 0 && strncmp(text, "eui.", 4) != 0)
+	if (strncmp(identity, "naa.", 4) != 0 && strncmp(identity, "eui.", 4) != 0)
 		return NULL;
-	return plan_format("%c%s", text[0] == 'n' ? '3' : '2', text + 4);
+	return plan_format("%c%s", identity[0] == 'n' ? '3' : '2', identity + 4);
 }
 
 static char *read_inquiry(const char *disk, const char *field)
@@ -124,23 +123,38 @@ static char *read_inquiry(const char *disk, const char *field)
 	return text;
 }
 
-/* Of other transports than iSCSI only a unit with two disks does. */
-static bool would_be_mapped(const glob_t *disks, const char *disk)
+/* As the kernel writes them, in the order of @disks; "" for a disk that has none. */
+static char **read_identities(const glob_t *disks)
 {
-	cleanup(freep) char *own = machine_line("%s/device/wwid", disk);
+	char **identities = plan_need(calloc(disks->gl_pathc + 1, sizeof(*identities)));
 
+	for (size_t i = 0; i < disks->gl_pathc; i++)
+		identities[i] = machine_line("%s/device/wwid", disks->gl_pathv[i]);
+	return identities;
+}
+
+static void free_identities(char **identities)
+{
+	for (size_t i = 0; identities[i]; i++)
+		free(identities[i]);
+	free(identities);
+}
+
+/* Of other transports than iSCSI only a unit with two disks does. */
+static bool would_be_mapped(const char *disk, char *const *identities, size_t own)
+{
 	if (machine_is_iscsi(disk))
 		return true;
-	for (size_t i = 0; own[0] && i < disks->gl_pathc; i++) {
-		cleanup(freep) char *other = machine_line("%s/device/wwid", disks->gl_pathv[i]);
-
-		if (disks->gl_pathv[i] != disk && strcmp(own, other) == 0)
+	for (size_t i = 0; identities[own][0] && identities[i]; i++)
+		if (i != own && strcmp(identities[own], identities[i]) == 0)
 			return true;
-	}
 	return false;
 }
 
-/* One with a map is in use: `devnode "^sda"` may find one of its paths, by the chance of a boot. */
+/*
+ * One with a map is in use: `devnode "^sda"` may find one of its paths, by the chance of a boot.
+ * Only the holders tell of a disk without @wwid, only @maps of one that is no path yet.
+ */
 static bool has_map(const char *maps, const char *disk, const char *wwid)
 {
 	glob_t holders = machine_find("%s/holders/dm-*", disk);
@@ -161,17 +175,18 @@ static bool leave_units_out(struct plan *plan, const struct conf *conf, const st
 {
 	cleanup(freep) char *maps = machine_maps(root);
 	glob_t disks = machine_find("%s/sys/block/*", root);
+	char **identities = read_identities(&disks);
 	bool any = false;
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		const char *path = disks.gl_pathv[i];
-		cleanup(freep) char *wwid = read_wwid(path);
+		cleanup(freep) char *wwid = format_wwid(identities[i]);
 		cleanup(freep) char *vendor = read_inquiry(path, "vendor");
 		cleanup(freep) char *product = read_inquiry(path, "model");
 		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
 
 		if (has_map(maps, path, wwid) || !is_for(conf, entry, &disk) ||
-		    is_excepted(conf, entry, &disk) || !would_be_mapped(&disks, path))
+		    is_excepted(conf, entry, &disk) || !would_be_mapped(path, identities, i))
 			continue;
 		if (wwid)
 			leave_out(plan, what, wwid);
@@ -181,6 +196,7 @@ static bool leave_units_out(struct plan *plan, const struct conf *conf, const st
 				  disk.name, vendor, product);
 		any = true;
 	}
+	free_identities(identities);
 	globfree(&disks);
 	return any;
 }
