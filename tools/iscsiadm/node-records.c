@@ -23,11 +23,15 @@ int adm_node_portal(const struct record *record, struct adm_portal *out)
 	return out->address[0] ? 0 : -EINVAL;
 }
 
+static bool leaves_by(const struct record *record, const char *interface)
+{
+	return strcmp(record_get(record, "iface.iscsi_ifacename"), interface) == 0;
+}
+
 static bool has_interface(const struct adm_options *options, const struct record *record)
 {
 	for (size_t i = 0; i < options->interface_count; i++)
-		if (strcmp(options->interfaces[i], record_get(record, "iface.iscsi_ifacename")) ==
-		    0)
+		if (leaves_by(record, options->interfaces[i]))
 			return true;
 	return options->interface_count == 0;
 }
@@ -68,26 +72,41 @@ enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *node
 	return ADM_DONE;
 }
 
-static bool has_name(const struct record *record, const struct adm_node_place *place, bool tagged)
+/* Whatever its tag and its interface. */
+static bool is_at(const struct record *record, const struct adm_node_place *place)
 {
+	struct adm_portal portal;
+
 	return strcmp(record_get(record, "node.name"), place->target) == 0 &&
-	       (tagged ||
-		strcmp(record_get(record, "iface.iscsi_ifacename"), place->interface) == 0);
+	       adm_node_portal(record, &portal) == 0 && portal.port == place->portal->port &&
+	       adm_portal_matches(place->portal, &portal);
 }
 
 /* One with a tag, of any interface, or its own without one; NULL: there is none. */
 static const struct record *find_node(const struct record_list *list,
 				      const struct adm_node_place *place, bool tagged)
 {
-	struct adm_portal portal;
+	for (size_t i = 0; i < list->count; i++) {
+		const struct record *record = list->records[i];
 
-	for (size_t i = 0; i < list->count; i++)
-		if (has_name(list->records[i], place, tagged) &&
-		    adm_node_portal(list->records[i], &portal) == 0 &&
-		    (portal.tag >= 0) == tagged && portal.port == place->portal->port &&
-		    adm_portal_matches(place->portal, &portal))
-			return list->records[i];
+		if (is_at(record, place) && (atoi(record_get(record, "node.tpgt")) >= 0) == tagged &&
+		    (tagged || leaves_by(record, place->interface)))
+			return record;
+	}
 	return NULL;
+}
+
+bool adm_node_is_kept(const struct adm *adm, const struct adm_node_place *place)
+{
+	cleanup(record_list_free) struct record_list list = { 0 };
+
+	if (record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
+		return false;
+	for (size_t i = 0; i < list.count; i++)
+		if (is_at(list.records[i], place) && leaves_by(list.records[i], place->interface) &&
+		    adm_login_is_kept(list.records[i]))
+			return true;
+	return false;
 }
 
 /* Who names a portal without its tag means the one that is there. */

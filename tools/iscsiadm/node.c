@@ -37,26 +37,6 @@ static enum adm_status follow_startup(const struct adm *adm, const struct record
 				 adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
 }
 
-/* A new record takes the place of this one, and pathd must not go on logging in for it. */
-static bool has_kept(const struct adm *adm, const struct adm_node_place *place)
-{
-	cleanup(record_list_free) struct record_list nodes = { 0 };
-	struct adm_portal portal;
-
-	if (record_list_read(adm->folder, RECORD_NODE, &nodes, NULL) < 0)
-		return false;
-	for (size_t i = 0; i < nodes.count; i++) {
-		const struct record *node = nodes.records[i];
-
-		if (adm_login_is_kept(node) && strcmp(record_get(node, "node.name"), place->target) == 0 &&
-		    strcmp(record_get(node, "iface.iscsi_ifacename"), place->interface) == 0 &&
-		    adm_node_portal(node, &portal) == 0 && portal.port == place->portal->port &&
-		    adm_portal_matches(place->portal, &portal))
-			return true;
-	}
-	return false;
-}
-
 static enum adm_status make(const struct adm *adm)
 {
 	const struct adm_options *options = adm->options;
@@ -76,7 +56,8 @@ static enum adm_status make(const struct adm *adm)
 				    "Error while adding record: it needs a target and a portal");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
 		return adm_complain(adm, ADM_INVALID, "%s", fault.text);
-	was_kept = has_kept(adm, &place);
+	/* The new record takes its place, and pathd must not go on logging in for the old one. */
+	was_kept = adm_node_is_kept(adm, &place);
 	if (adm_node_make(adm, &place, &record, &fault) < 0)
 		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out,

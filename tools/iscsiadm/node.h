@@ -34,6 +34,9 @@ int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, str
 int adm_node_make(const struct adm *adm, const struct adm_node_place *place, struct record **out,
 		  struct fault *fault);
 
+/** adm_node_is_kept - has @place a record, with any tag, whose login pathd makes at each start? */
+bool adm_node_is_kept(const struct adm *adm, const struct adm_node_place *place);
+
 /** adm_nodes_are_used - is one of @sessions that of one of @nodes? */
 bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes);
 
