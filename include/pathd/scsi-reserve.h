@@ -79,6 +79,7 @@ struct scsi_pr_parameters {
 	bool aptpl;           /* keep over power loss */
 };
 
+/** scsi_pr_parameters_encode - the basic parameter list of PERSISTENT RESERVE OUT; cannot fail. */
 void scsi_pr_parameters_encode(uint8_t out[SCSI_PR_OUT_BYTES],
 			       const struct scsi_pr_parameters *parameters);
 
