@@ -140,6 +140,8 @@ bool unit_may_stay(const struct path *path)
 
 	if (!record)
 		return !path->nexus->only_wanted;
+	if (!path->dsm.has_unit) /* it is probed again: not known yet */
+		return true;
 	unit_record_learn(path);
 	if (strcmp(record->stored.wwid, wwid) == 0) {
 		record->suspect = false;

@@ -408,6 +408,44 @@ static void another_unit_at_its_lun_is_a_new_one(void **state)
 	rig_run(rig, has_all_maps);
 }
 
+/* The kernel tells of it while the unit is probed: that probe does not count, and another follows. */
+static void raise_attention(struct rig *rig, unsigned int lun)
+{
+	rig->kernel.tells_attentions = true;
+	rig->units[lun].attention_asc = 0x2a;
+	rig->units[lun].attention_ascq = 0x09;
+	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
+		rig->sessions[id].attention_due = true;
+}
+
+static void a_unit_attention_does_not_make_a_detached_unit_another(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
+	raise_attention(rig, 1);
+	rig_doubt(rig, 1);
+	rescan(rig);
+	assert_int_equal(events_about(rig, "path", "another unit"), 0);
+	assert_int_equal(count_maps(rig), UNITS - 1);
+}
+
+static void nor_one_that_is_attached(void **state)
+{
+	struct rig *rig = *state;
+	char wwid[128];
+	const struct manager_unit unit = { .map = wwid };
+
+	rig_log_in(rig, &only_wanted);
+	assert_int_equal(attach(rig, &lun_1, 0, 60000).code, 0);
+	snprintf(wwid, sizeof(wwid), "%s", rig_map(rig, NULL)->identity);
+	assert_int_equal(detach(rig, &unit, 60000).code, 0);
+	raise_attention(rig, 1);
+	assert_int_equal(attach(rig, &unit, 4, 60000).code, 0);
+	assert_int_equal(events_about(rig, "path", "another unit"), 0);
+}
+
 /* The target has not said so, and nobody has met it yet. */
 static void who_attaches_gets_the_unit_that_is_there(void **state)
 {
@@ -888,6 +926,8 @@ int main(void)
 		DISKS_ROW(where_only_wanted_units_count_one_is_attached_again_by_its_identity),
 		UNITS_ROW(another_unit_at_its_lun_is_a_new_one),
 		DISKS_ROW(another_unit_at_its_lun_is_a_new_one),
+		DISKS_ROW(a_unit_attention_does_not_make_a_detached_unit_another),
+		DISKS_ROW(nor_one_that_is_attached),
 		UNITS_ROW(who_attaches_gets_the_unit_that_is_there),
 		DISKS_ROW(who_attaches_gets_the_unit_that_is_there),
 		DISKS_ROW(only_the_unit_that_was_attached_is_wanted),
