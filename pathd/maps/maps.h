@@ -65,7 +65,9 @@ bool unit_may_stay(const struct path *path);
 void unit_record_learn(const struct path *path);
 /** The target has said that its LUNs may lead to other units: so may those of detached ones. */
 void units_suspect(const struct nexus *nexus);
-/** The same of those that a list of its LUNs does not have: who comes there next may be another one. */
+/** Its target has no unit at this detached LUN: who comes there next may be another one. */
+void unit_record_miss(struct unit_record *record);
+/** The same of those that a list of its LUNs does not have. */
 void units_suspect_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
 /** Paths to those that are wanted there, whether the target lists them or not. */
 void units_find_wanted(struct nexus *nexus);

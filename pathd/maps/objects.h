@@ -201,6 +201,7 @@ struct unit_record {
 	struct store_unit stored;
 	bool is_stored; /* else it lasts as long as this daemon, and the disk */
 	bool suspect;   /* another unit may be there since: with the next list it is asked who it is */
+	bool vacant;    /* its target had no unit there, and nobody knows which one was meant */
 	bool deleted;   /* not wanted only until somebody looks for units; see units_follow_removed() */
 };
 

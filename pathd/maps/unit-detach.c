@@ -190,6 +190,30 @@ static bool needs_record(const struct manager *manager, const struct store_unit 
 	return place->wwid[0] || !all_want_only(manager, place);
 }
 
+/* Asked while it is wanted still: a session that is in would have a path to a unit there. */
+static bool is_vacant(struct manager *manager, const struct store_unit *place)
+{
+	struct nexus *nexus;
+	bool told = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		if (!unit_place_is_on(place, nexus))
+			continue;
+		if (unit_place_path(place, nexus))
+			return false;
+		told |= nexus->state == MANAGER_SESSION_UP && unit_is_wanted(nexus, nexus_lun(nexus, place->lun));
+	}
+	return told;
+}
+
+static void keep_away(struct manager *manager, const struct store_unit *place)
+{
+	const bool vacant = is_vacant(manager, place);
+
+	if (unit_record_set(manager, place, true) == 0 && vacant)
+		unit_record_miss(unit_record_find(manager, place->target_name, place->lun));
+}
+
 static void on_stored(void *owner, int code, const struct fault *fault)
 {
 	struct unit_detach *detach = owner;
@@ -205,7 +229,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 			unit_record_find(manager, place->target_name, place->lun);
 
 		if (needs_record(manager, place))
-			unit_record_set(manager, place, true);
+			keep_away(manager, place);
 		else if (record)
 			unit_record_drop(manager, record);
 	}

@@ -45,6 +45,7 @@ int unit_record_set(struct manager *manager, const struct store_unit *stored, bo
 	record->stored = *stored;
 	record->is_stored = is_stored;
 	record->suspect = false;
+	record->vacant = false;
 	record->deleted = false;
 	return 0;
 }
@@ -142,7 +143,9 @@ bool unit_may_stay(const struct path *path)
 		return !path->nexus->only_wanted;
 	if (!path->dsm.has_unit) /* it is probed again: not known yet */
 		return true;
-	unit_record_learn(path);
+	/* Only one that had a map can have been meant, and have been away for a while. */
+	if (!record->vacant || map_record_for(manager, path))
+		unit_record_learn(path);
 	if (strcmp(record->stored.wwid, wwid) == 0) {
 		record->suspect = false;
 		return record->stored.wanted;
@@ -180,14 +183,19 @@ static bool is_listed(const struct unit_record *record, const uint64_t *luns, si
 	return false;
 }
 
+void unit_record_miss(struct unit_record *record)
+{
+	record->suspect = true;
+	record->vacant = record->stored.wwid[0] == '\0';
+}
+
 void units_suspect_missing(const struct nexus *nexus, const uint64_t *luns, size_t count)
 {
 	struct unit_record *record;
 
 	list_for_each(record, &nexus->manager->unit_records, node)
-		if (is_detached_at(record, nexus) && !record->suspect &&
-		    !is_listed(record, luns, count))
-			record->suspect = true;
+		if (is_detached_at(record, nexus) && !is_listed(record, luns, count))
+			unit_record_miss(record);
 }
 
 void units_find_wanted(struct nexus *nexus)

@@ -446,6 +446,35 @@ static void nor_one_that_is_attached(void **state)
 	assert_int_equal(events_about(rig, "path", "another unit"), 0);
 }
 
+/* Programs may have the storage take a volume away first, and detach then. */
+static void a_lun_that_was_detached_empty_is_free_for_a_new_unit(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->units[1].present = false;
+	rescan(rig);
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
+	rig->units[1] = (struct rig_unit){ .present = true, .naa = 9, .blocks = 2048 };
+	rescan(rig);
+	assert_int_equal(count_maps(rig), UNITS);
+}
+
+/* A target that was started anew may lack it for a while. */
+static void but_not_for_the_unit_of_before(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->units[1].present = false;
+	rescan(rig);
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
+	rig->units[1].present = true;
+	rig_doubt(rig, 1);
+	rescan(rig);
+	assert_int_equal(count_maps(rig), UNITS - 1);
+}
+
 /* The target has not said so, and nobody has met it yet. */
 static void who_attaches_gets_the_unit_that_is_there(void **state)
 {
@@ -928,6 +957,8 @@ int main(void)
 		DISKS_ROW(another_unit_at_its_lun_is_a_new_one),
 		DISKS_ROW(a_unit_attention_does_not_make_a_detached_unit_another),
 		DISKS_ROW(nor_one_that_is_attached),
+		DISKS_ROW(a_lun_that_was_detached_empty_is_free_for_a_new_unit),
+		DISKS_ROW(but_not_for_the_unit_of_before),
 		UNITS_ROW(who_attaches_gets_the_unit_that_is_there),
 		DISKS_ROW(who_attaches_gets_the_unit_that_is_there),
 		DISKS_ROW(only_the_unit_that_was_attached_is_wanted),
