@@ -87,6 +87,16 @@ static void tell_key(const struct unit_detach *detach)
 		    "%s", text);
 }
 
+/* Those that wait for this one will find no map, and must not take the unit for flushed. */
+static void pass_on_cache(const struct unit_detach *detach)
+{
+	struct unit_detach *other;
+
+	list_for_each(other, &detach->manager->unit_detaches, node)
+		if (other->stage == DETACH_WAITING && unit_places_meet(&other->places, &detach->places))
+			other->flush.has_cache = true;
+}
+
 /* @fault: NULL: it is detached */
 static void finish(struct unit_detach *detach, const struct fault *fault)
 {
@@ -100,10 +110,12 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 	if (map && !ended)
 		map_show(map);
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
-	if (ended && unflushed[0]) /* who asked may be gone */
+	if (ended && unflushed[0]) { /* who asked may be gone */
 		events_emit(manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name, NULL, NULL },
 			    "detached; %s", unflushed);
+		pass_on_cache(detach);
+	}
 	if (!fault)
 		tell_key(detach);
 	command_release(detach->command);

@@ -874,6 +874,18 @@ static void what_was_not_flushed_is_told_to_all(void **state)
 	assert_int_equal(events_about(rig, "map", "not flushed"), 1);
 }
 
+static void who_waits_for_another_detach_hears_what_that_did_not_flush(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer first;
+	const struct manager_reply reply = rig_reply(&first);
+
+	rig_log_in(rig, NULL);
+	rig->foreign = ALL_SESSIONS;
+	assert_int_equal(manager_unit_detach(rig->manager, &lun_1, false, 100, &reply, NULL), 0);
+	assert_non_null(strstr(detach(rig, &lun_1, 60000).last_detail, "not flushed"));
+}
+
 static bool a_flush_hangs(struct rig *rig)
 {
 	return rig->flushes_out != 0;
@@ -984,6 +996,7 @@ int main(void)
 		UNITS_ROW(nor_is_one_that_has_hung_since),
 		UNITS_ROW(a_port_that_does_not_have_the_unit_has_not_flushed_it),
 		UNITS_ROW(what_was_not_flushed_is_told_to_all),
+		UNITS_ROW(who_waits_for_another_detach_hears_what_that_did_not_flush),
 		UNITS_ROW(a_flush_leaves_a_path_that_has_failed),
 		UNITS_ROW(a_flush_that_hangs_is_not_waited_for),
 		UNITS_ROW(another_unit_is_not_flushed_in_its_place),
