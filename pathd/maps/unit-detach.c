@@ -12,6 +12,7 @@
 #include "lun-form.h"
 #include "manager/timer.h"
 #include "pathd/cause.h"
+#include "pathd/iscsi-name.h"
 #include "pathd/log.h"
 #include "pathd/scsi-cdb.h"
 #include "unit-end.h"
@@ -507,6 +508,21 @@ static bool is_out_of_sight(struct manager *manager, const struct unit_places *p
 	return any;
 }
 
+/* It was iSCSI's, and none of its targets has a session. */
+static bool is_logged_out(const struct manager *manager, const struct map_record *named)
+{
+	const struct nexus *nexus;
+	char name[ISCSI_NAME_SIZE];
+
+	list_for_each(nexus, &manager->nexuses, node)
+		if (nexus->wanted && map_record_knows(named, nexus->target))
+			return false;
+	for (size_t i = 0; i < named->target_count; i++)
+		if (iscsi_target_fold(named->targets[i].target_name, name, NULL) == 0)
+			return true;
+	return false;
+}
+
 /* Is there anything that a detach would change? */
 static bool is_there(struct manager *manager, const struct unit_places *places)
 {
@@ -651,6 +667,12 @@ int manager_unit_detach(struct manager *manager, const struct manager_unit *unit
 				     "not logged in to %.150s, and no unit of it is known",
 				     places.places[0].target_name);
 	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
+	/* Nothing could be written down, and the next login would bring it back. */
+	if (!map && named && places.count == 0 && is_logged_out(manager, named) &&
+	    !unit_map_is_awaited(manager, wwid))
+		return fault_because(fault, CAUSE_NO_SESSION, -ENOTCONN,
+				     "not logged in to the target of %s, so its LUN is not known: name target and LUN",
+				     named->stored.name);
 	unit_attach_cancel(manager, &places, false);
 	if (!map && !is_there(manager, &places) && !unit_is_detaching(manager, &places) &&
 	    !unit_attach_is_storing(manager, &places) && !unit_map_is_awaited(manager, wwid) &&

@@ -594,6 +594,23 @@ static void a_mistyped_target_has_no_unit_to_detach(void **state)
 	assert_int_equal(detach(rig, &lun_1, 60000).code, 0); /* this one had units */
 }
 
+/* The next login would bring it back. */
+static void after_a_logout_a_map_is_not_called_detached(void **state)
+{
+	struct rig *rig = *state;
+	char name[128];
+	const struct manager_unit by_name = { .map = name };
+	struct rig_answer answer;
+	const struct manager_reply reply = rig_reply(&answer);
+
+	rig_log_in(rig, NULL);
+	snprintf(name, sizeof(name), "%s", rig_map(rig, NULL)->name);
+	assert_int_equal(manager_logout(rig->manager, &(struct manager_which){ .all = true }, false, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	rig_run(rig, has_no_map);
+	assert_int_equal(manager_unit_detach(rig->manager, &by_name, false, 100, &reply, NULL), -ENOTCONN);
+}
+
 static void a_unit_in_use_is_not_detached(void **state)
 {
 	struct rig *rig = *state;
@@ -978,6 +995,7 @@ int main(void)
 		UNITS_ROW(a_unit_that_has_gone_is_not_mistaken_for_the_next),
 		DISKS_ROW(what_does_not_come_in_time_goes_again),
 		UNITS_ROW(a_mistyped_target_has_no_unit_to_detach),
+		DISKS_ROW(after_a_logout_a_map_is_not_called_detached),
 		DISKS_ROW(a_unit_in_use_is_not_detached),
 		DISKS_ROW(who_gives_more_time_has_users_waited_for_longer),
 		UNITS_ROW(a_unit_without_a_path_is_detached_in_time),
