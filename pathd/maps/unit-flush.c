@@ -45,6 +45,14 @@ static bool is_unknown_command(const struct scsi_sense *sense)
 	       (sense->asc == ASC_INVALID_OPCODE || sense->asc == ASC_INVALID_FIELD);
 }
 
+/* Another unit may have got the LUN, and have answered: a target need not say so. */
+static void ask_who(struct unit_flush *flush)
+{
+	flush->question = ++flush->manager->attaches;
+	flush->answer_ms = MAX_OF(flush->answer_ms, manager_now_ms(flush->manager) + TRY_MS);
+	unit_flush_try(flush);
+}
+
 static void on_flushed(struct task *task, const struct plane_result *result)
 {
 	struct unit_flush *flush = task->owner;
@@ -56,7 +64,7 @@ static void on_flushed(struct task *task, const struct plane_result *result)
 	if (result->outcome != PLANE_OUTCOME_ANSWERED)
 		fail(flush, "the unit did not answer");
 	else if (result->status == SCSI_GOOD || is_unknown_command(&outcome.sense))
-		succeed(flush);
+		ask_who(flush);
 	else
 		fail(flush, "the unit refused it");
 }
@@ -109,15 +117,22 @@ static void send_flush(struct unit_flush *flush, const struct map *map)
 /* The plane may take much longer to end a command than it was given. */
 static bool may_be_answered(const struct unit_flush *flush, const struct map *map)
 {
-	return flush->task && map && works(map_path(map, flush->path_id)) &&
+	return (flush->task || flush->question != 0) && map && works(map_path(map, flush->path_id)) &&
 	       manager_now_ms(flush->manager) < flush->answer_ms;
 }
 
 void unit_flush_try(struct unit_flush *flush)
 {
 	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id) : NULL;
+	struct path *asked = map && flush->question != 0 ? map_path(map, flush->path_id) : NULL;
 
+	if (asked && asked->attaches >= flush->question) {
+		succeed(flush);
+		return;
+	}
 	if (may_be_answered(flush, map)) {
+		if (asked)
+			path_ask(asked);
 		flush->tried(flush, true);
 		return;
 	}
@@ -136,6 +151,7 @@ void unit_flush_try(struct unit_flush *flush)
 
 void unit_flush_stop(struct unit_flush *flush)
 {
+	flush->question = 0;
 	if (flush->task)
 		task_orphan(take(flush->task));
 }

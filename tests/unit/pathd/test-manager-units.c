@@ -945,6 +945,15 @@ static void another_unit_is_not_flushed_in_its_place(void **state)
 	assert_int_equal(rig->flushes, 0);
 }
 
+static void nor_one_that_has_got_the_lun_without_a_word(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->units[1].naa = 9;
+	assert_non_null(strstr(detach(rig, &lun_1, 60000).last_detail, "not flushed"));
+}
+
 static bool has_no_disk_of_it(struct rig *rig)
 {
 	return !(disks(rig) & 1 << 1);
@@ -1018,6 +1027,7 @@ int main(void)
 		UNITS_ROW(a_flush_leaves_a_path_that_has_failed),
 		UNITS_ROW(a_flush_that_hangs_is_not_waited_for),
 		UNITS_ROW(another_unit_is_not_flushed_in_its_place),
+		DISKS_ROW(nor_one_that_has_got_the_lun_without_a_word),
 		DISKS_ROW(a_detach_that_the_kernel_holds_up_answers_and_goes_on),
 	};
 
