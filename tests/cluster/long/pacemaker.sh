@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # A cluster of Pacemaker with a file system on a shared unit: the node that has it loses its power, and
 # the other one mounts it after fence_pathd has fenced the first.
-. "$(dirname "$0")/lib.sh" "$@"
+. "$(dirname "$0")/../lib.sh" "$@"
 
 start_guest target 2 target
 start_guest a 11 member 512
