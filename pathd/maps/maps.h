@@ -97,6 +97,8 @@ bool units_can_be_listed(const struct nexus *nexus);
 bool unit_end_disk(struct nexus *nexus, uint64_t lun);
 /** Disks that are there though their units were detached: of a daemon that died, or of a scan. */
 void units_end_unwanted(struct nexus *nexus);
+/** Where only wanted units have paths a disk is a wish, so there they end only once: when it first settles. */
+void units_end_left_over(struct nexus *nexus);
 /** A question was answered: the disk that was made for it alone ends. @lun: NULL: of any */
 void units_end_looked_at(struct nexus *nexus, const uint64_t *lun);
 

@@ -104,6 +104,7 @@ static void free_paths(struct nexus *nexus)
 void nexus_await(struct nexus *nexus)
 {
 	nexus->adopting = true;
+	nexus->has_old_disks = true;
 	nexus->manager->adopting++;
 }
 
@@ -288,6 +289,7 @@ void nexus_settle(struct nexus *nexus)
 		return;
 	nexus_summarize(nexus, text);
 	units_follow_disks(nexus);
+	units_end_left_over(nexus);
 	if (nexus->state == MANAGER_SESSION_PROBING) {
 		nexus_set_state(nexus, MANAGER_SESSION_UP, text);
 		manager_trim_later(nexus->manager);

@@ -108,6 +108,7 @@ struct nexus {
 	bool scanned;        /* its units were listed on this attachment, or could not be */
 	bool listed;         /* they were */
 	bool only_wanted;    /* of its units only those have paths that somebody attached */
+	bool has_old_disks;  /* it was there before this daemon, and has not settled since */
 	bool scan_again;
 	enum lun_form lun_form;
 	struct left_out left_out;

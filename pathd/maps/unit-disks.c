@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps.h"
 #include "pathd/scsi-cdb.h"
+#include "units.h"
 
 struct disk_list {
 	uint64_t *luns;
@@ -112,6 +112,16 @@ bool units_can_be_listed(const struct nexus *nexus)
 	       ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) > 0;
 }
 
+/* By a daemon that died in a detach. That had ended the map before: one that is there may be in use. */
+static bool is_left_over(struct nexus *nexus, uint64_t lun)
+{
+	uint32_t number;
+	struct unit_record *record = nexus->has_old_disks ? record_at(nexus, lun, &number) : NULL;
+
+	return record && !record->stored.wanted && !path_at(nexus, lun) &&
+	       !unit_places_await_map(nexus->manager, &(struct unit_places){ &record->stored, 1 });
+}
+
 void units_follow_disks(struct nexus *nexus)
 {
 	cleanup(clear_list) struct disk_list disks = { 0 };
@@ -125,7 +135,7 @@ void units_follow_disks(struct nexus *nexus)
 		struct store_unit wanted = { .wanted = true };
 
 		if (path_at(nexus, disks.luns[i]) || unit_is_ending(nexus, disks.luns[i]) ||
-		    scsi_looks_at(nexus, disks.luns[i]))
+		    scsi_looks_at(nexus, disks.luns[i]) || is_left_over(nexus, disks.luns[i]))
 			continue;
 		if (record_at(nexus, disks.luns[i], &wanted.lun))
 			unit_record_drop(nexus->manager, record_at(nexus, disks.luns[i], &wanted.lun));
@@ -206,6 +216,18 @@ void units_end_unwanted(struct nexus *nexus)
 		if (record && !record->stored.wanted && !path_at(nexus, disks.luns[i]))
 			ops->unit_forget_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
 	}
+}
+
+void units_end_left_over(struct nexus *nexus)
+{
+	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	if (nexus->has_old_disks && nexus->only_wanted && list_disks(nexus, &disks))
+		for (size_t i = 0; i < disks.count; i++)
+			if (is_left_over(nexus, disks.luns[i]))
+				ops->unit_forget_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
+	nexus->has_old_disks = false;
 }
 
 void units_end_looked_at(struct nexus *nexus, const uint64_t *lun)

@@ -699,6 +699,35 @@ static void a_disk_without_a_path_ends_too(void **state)
 	assert_int_equal(disks(rig), 0);
 }
 
+static void the_next_daemon_ends_such_disks_by_itself(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, &only_wanted);
+	assert_int_equal(attach(rig, &lun_1, 0, 60000).code, 0);
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
+	rig->sessions[1].luns = rig->sessions[3].luns = 1 << 1;
+	rig_restart(rig);
+	rig_run(rig, has_all_sessions);
+	rescan(rig);
+	assert_int_equal(count_maps(rig), 0);
+	assert_int_equal(disks(rig), 0);
+	change_disk(rig, 1, 1, true); /* from now on a scan is somebody's wish again */
+	rig_run(rig, has_one_map);
+}
+
+/* As the early daemon of a boot makes it, which does not know what was detached. */
+static void but_not_those_of_a_map(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, &only_wanted);
+	assert_int_equal(attach(rig, &lun_1, 0, 60000).code, 0);
+	rig_restart_changed(rig, "UPDATE units SET wanted = 0");
+	rig_run(rig, has_four_up);
+	assert_int_equal(rig->kernel.unit_forgets, 0);
+}
+
 /* The daemon before may have died between the end of its map and the flush. */
 static void a_detach_waits_until_its_target_has_told_of_its_units(void **state)
 {
@@ -1010,6 +1039,8 @@ int main(void)
 		UNITS_ROW(a_unit_without_a_path_is_detached_in_time),
 		DISKS_ROW(a_map_of_before_is_asked_whether_it_can_end),
 		DISKS_ROW(a_disk_without_a_path_ends_too),
+		DISKS_ROW(the_next_daemon_ends_such_disks_by_itself),
+		DISKS_ROW(but_not_those_of_a_map),
 		UNITS_ROW(the_last_word_about_a_unit_counts),
 		DISKS_ROW(the_last_word_about_a_unit_counts),
 		DISKS_ROW(an_attach_that_fails_leaves_the_unit_to_who_got_it),
