@@ -204,6 +204,7 @@ struct unit_record {
 	bool suspect;   /* another unit may be there since: with the next list it is asked who it is */
 	bool vacant;    /* its target had no unit there, and nobody knows which one was meant */
 	bool deleted;   /* not wanted only until somebody looks for units; see units_follow_removed() */
+	bool unflushed; /* by its last detach, and no detach that succeeded has said so */
 };
 
 /** The table last published. */

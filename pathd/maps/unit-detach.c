@@ -98,6 +98,30 @@ static void pass_on_cache(const struct unit_detach *detach)
 			other->flush.has_cache = true;
 }
 
+/* Who hears of an error asks again, and believes the answer that succeeds. */
+static void remember_unflushed(const struct unit_detach *detach, bool untold)
+{
+	for (size_t i = 0; i < detach->places.count; i++) {
+		const struct store_unit *place = &detach->places.places[i];
+		struct unit_record *record = unit_record_find(detach->manager, place->target_name, place->lun);
+
+		if (record)
+			record->unflushed = untold;
+	}
+}
+
+static bool was_left_unflushed(struct manager *manager, const struct unit_places *places)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_unit *place = &places->places[i];
+		const struct unit_record *record = unit_record_find(manager, place->target_name, place->lun);
+
+		if (record && record->unflushed)
+			return true;
+	}
+	return false;
+}
+
 /* @fault: NULL: it is detached */
 static void finish(struct unit_detach *detach, const struct fault *fault)
 {
@@ -117,6 +141,8 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 			    "detached; %s", unflushed);
 		pass_on_cache(detach);
 	}
+	if (ended)
+		remember_unflushed(detach, unflushed[0] && (fault || !detach->command));
 	if (!fault)
 		tell_key(detach);
 	command_release(detach->command);
@@ -628,6 +654,7 @@ static int begin_in_turn(struct unit_detach *detach, struct fault *fault)
 	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
 	detach->busy_ms = busy_until_ms(detach);
 	if (!map) {
+		detach->flush.has_cache |= was_left_unflushed(manager, &detach->places);
 		look_later(detach);
 		return 0;
 	}
@@ -676,7 +703,7 @@ int manager_unit_detach(struct manager *manager, const struct manager_unit *unit
 	unit_attach_cancel(manager, &places, false);
 	if (!map && !is_there(manager, &places) && !unit_is_detaching(manager, &places) &&
 	    !unit_attach_is_storing(manager, &places) && !unit_map_is_awaited(manager, wwid) &&
-	    !is_out_of_sight(manager, &places, wwid))
+	    !is_out_of_sight(manager, &places, wwid) && !was_left_unflushed(manager, &places))
 		return command_unneeded(manager, reply, unit->map ? unit->map : unit->target,
 					"it is detached", fault);
 	detach = new_detach(manager, &places, within_ms, fault);

@@ -932,6 +932,29 @@ static void who_waits_for_another_detach_hears_what_that_did_not_flush(void **st
 	assert_non_null(strstr(detach(rig, &lun_1, 60000).last_detail, "not flushed"));
 }
 
+static bool never_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	return false;
+}
+
+static void who_asks_again_hears_what_a_failed_detach_did_not_flush(void **state)
+{
+	struct rig *rig = *state;
+	const struct plane_ops ops = rig->ops;
+	struct rig_answer answer;
+
+	rig_log_in(rig, NULL);
+	rig->foreign = ALL_SESSIONS;
+	rig->ops.unit_gone = never_gone;
+	assert_int_equal(detach(rig, &lun_1, 100).code, -ETIMEDOUT);
+	rig->ops = ops;
+	answer = detach(rig, &lun_1, 60000);
+	assert_int_equal(answer.code, 0);
+	assert_int_equal(answer.unneeded, 0);
+	assert_non_null(strstr(answer.last_detail, "not flushed"));
+	assert_int_equal(detach(rig, &lun_1, 60000).unneeded, 1);
+}
+
 static bool a_flush_hangs(struct rig *rig)
 {
 	return rig->flushes_out != 0;
@@ -1055,6 +1078,7 @@ int main(void)
 		UNITS_ROW(a_port_that_does_not_have_the_unit_has_not_flushed_it),
 		UNITS_ROW(what_was_not_flushed_is_told_to_all),
 		UNITS_ROW(who_waits_for_another_detach_hears_what_that_did_not_flush),
+		DISKS_ROW(who_asks_again_hears_what_a_failed_detach_did_not_flush),
 		UNITS_ROW(a_flush_leaves_a_path_that_has_failed),
 		UNITS_ROW(a_flush_that_hangs_is_not_waited_for),
 		UNITS_ROW(another_unit_is_not_flushed_in_its_place),
