@@ -334,6 +334,8 @@ struct plane_events {
 	void (*map_kept)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() is done. */
 	void (*map_gone)(void *owner, uint32_t map_id);
+	/** Somebody else has removed the kernel's map; the plane makes it anew as it is published. */
+	void (*map_vanished)(void *owner, uint32_t map_id);
 	/** The session's lost writes could not be held: they are sent again, whatever is still to come. */
 	void (*session_unheld)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** A target port of another transport came after open(): as from found(). */

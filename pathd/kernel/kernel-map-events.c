@@ -167,6 +167,13 @@ static void on_removed(void *owner, uint32_t map_id)
 	plane->events->map_gone(plane->owner, map_id);
 }
 
+static void on_vanished(void *owner, uint32_t map_id)
+{
+	struct plane *plane = owner;
+
+	plane->events->map_vanished(plane->owner, map_id);
+}
+
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
 	.starved = on_starved,
@@ -177,4 +184,5 @@ const struct dm_maps_events kernel_maps_events = {
 	.shared = on_shared,
 	.kept = on_kept,
 	.removed = on_removed,
+	.vanished = on_vanished,
 };

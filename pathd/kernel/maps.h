@@ -70,6 +70,8 @@ struct dm_maps_events {
 	void (*loaded)(void *owner, uint32_t map_id);
 	/** dm_maps_remove() is done: the kernel has the map no more. */
 	void (*removed)(void *owner, uint32_t map_id);
+	/** Somebody else has removed it; it is made anew, or was already. */
+	void (*vanished)(void *owner, uint32_t map_id);
 };
 
 /**

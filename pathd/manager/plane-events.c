@@ -202,6 +202,17 @@ static void on_map_gone(void *owner, uint32_t map_id)
 	logout_on_map(map, NULL);
 }
 
+/* Whoever disabled queueing meant the map that has ended. */
+static void on_map_vanished(void *owner, uint32_t map_id)
+{
+	struct map *map = map_by_id(owner, map_id);
+
+	if (map) {
+		map->no_queueing = false;
+		map_touch(map);
+	}
+}
+
 const struct plane_events manager_plane_events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
@@ -215,6 +226,7 @@ const struct plane_events manager_plane_events = {
 	.map_shared = on_map_shared,
 	.map_kept = on_map_kept,
 	.map_gone = on_map_gone,
+	.map_vanished = on_map_vanished,
 	.session_unheld = on_session_unheld,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,

@@ -89,6 +89,11 @@ static void on_removed(void *owner, uint32_t map_id)
 	say("removed %" PRIu32, map_id);
 }
 
+static void on_vanished(void *owner, uint32_t map_id)
+{
+	say("vanished %" PRIu32, map_id);
+}
+
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.starved = on_starved,
@@ -99,6 +104,7 @@ static const struct dm_maps_events events = {
 	.shared = on_shared,
 	.kept = on_kept,
 	.removed = on_removed,
+	.vanished = on_vanished,
 };
 
 static void print_found(void *owner, const char *name, const char *identity)

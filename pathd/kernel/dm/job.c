@@ -200,6 +200,7 @@ static int load_once(struct job *job, const struct dm_table *present)
 		return table->path_count > 0 ? load_once(job, present) : tell_no_path(job);
 	if (result->fault.code < 0)
 		return result->fault.code;
+	result->created = !result->device.exists;
 	result->device.exists = true;
 	result->loaded = true;
 	return 0;

@@ -42,6 +42,7 @@ struct job_result {
 	struct dm_table *table;    /* with its status; NULL: none that can be read */
 	uint32_t users;            /* open count, where partitions do not count but their users do */
 	bool loaded;               /* APPLY: a table was created or loaded */
+	bool created;              /* APPLY: the first of these */
 	size_t left_out;           /* APPLY: paths that somebody else holds, or that are gone */
 	struct fault trouble;      /* APPLY: why one of these */
 	struct fault shared;       /* who uses the unit beside the map; ->code 0: nobody, */

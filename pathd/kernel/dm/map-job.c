@@ -74,6 +74,10 @@ static void take_seen(struct dm_map *map, struct job *job, const struct dm_table
 		free(map->kernel.table);
 		map->kernel.table = take(result->table);
 	}
+	if (map->kernel.device.exists && (!result->device.exists || result->created)) {
+		map->news.vanished = true;
+		news_add(map);
+	}
 	dm_map_set_device(map, &result->device);
 }
 

@@ -105,6 +105,7 @@ struct dm_map_news {
 	bool shared;
 	bool kept;
 	bool removed;
+	bool vanished;
 	struct fault trouble; /* ->code 0: none */
 	struct fault why_kept;
 	char told[FAULT_TEXT_MAX]; /* trouble that was told last; "" when it is over */

@@ -47,6 +47,8 @@ static void tell(struct dm_map *map)
 	void *owner = map->maps->owner;
 	struct dm_map_news *news = &map->news;
 
+	if (take_flag(&news->vanished))
+		events->vanished(owner, map->map_id);
 	if (take_flag(&news->paths))
 		tell_paths(map, events, owner);
 	if (take_flag(&news->starved))

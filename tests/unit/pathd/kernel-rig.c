@@ -540,6 +540,11 @@ static void on_map_expired(void *owner, uint32_t map_id)
 	note("expired %u; ", map_id);
 }
 
+static void on_map_vanished(void *owner, uint32_t map_id)
+{
+	note("vanished %u; ", map_id);
+}
+
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
 	note("%u users of %u; ", clients, map_id);
@@ -599,6 +604,7 @@ static const struct plane_events manager_events = {
 	.map_shared = on_map_shared,
 	.map_kept = on_map_kept,
 	.map_gone = on_map_gone,
+	.map_vanished = on_map_vanished,
 	.session_unheld = on_session_unheld,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,

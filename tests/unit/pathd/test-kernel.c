@@ -814,6 +814,8 @@ static void words_about_maps_are_passed_on(void **state)
 	rig.maps_events->trouble(rig.owner, 1, &fault);
 	rig.maps_events->shared(rig.owner, 1, &fault);
 	rig_heard(&rig, "starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
+	rig.maps_events->vanished(rig.owner, 1);
+	rig_heard(&rig, "vanished 1; ");
 	plane_kernel.map_expect(rig.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
 	plane_kernel.map_look(rig.plane, 1);
 	rig_heard(&rig, "expect other 3000 ms; look at 1 and 0 others; ");

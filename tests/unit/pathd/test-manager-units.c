@@ -285,6 +285,24 @@ static void a_disk_that_is_deleted_below_a_map_is_no_detach(void **state)
 	assert_true(has_all_paths(rig));
 }
 
+static void queueing_is_disabled_only_as_long_as_the_kernel_has_the_map(void **state)
+{
+	struct rig *rig = *state;
+	const struct manager_map_options disable = { .queueing = &(bool){ false } };
+	struct rig_answer answer;
+	const struct manager_reply reply = rig_reply(&answer);
+	const struct rig_map *map;
+
+	rig_log_in(rig, NULL);
+	map = rig_map(rig, NULL);
+	assert_int_equal(manager_map_set(rig->manager, map->name, &disable, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(map->no_path, PLANE_NO_PATH_FAIL);
+	rig->events->map_vanished(rig->manager, map->id);
+	rig_run(rig, NULL);
+	assert_int_equal(map->no_path, PLANE_NO_PATH_TIMEOUT);
+}
+
 /* ---- attach and detach ---- */
 
 static struct rig_answer attach(struct rig *rig, const struct manager_unit *unit, uint32_t paths,
@@ -1038,6 +1056,7 @@ int main(void)
 		DISKS_ROW(or_until_a_login),
 		DISKS_ROW(or_until_somebody_scans_for_it),
 		DISKS_ROW(a_disk_that_is_deleted_below_a_map_is_no_detach),
+		DISKS_ROW(queueing_is_disabled_only_as_long_as_the_kernel_has_the_map),
 		UNITS_ROW(a_unit_is_attached_and_detached_alone),
 		DISKS_ROW(a_unit_is_attached_and_detached_alone),
 		UNITS_ROW(a_detached_unit_stays_away),

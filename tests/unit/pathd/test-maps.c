@@ -291,6 +291,13 @@ static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
 	snprintf(shared_by, sizeof(shared_by), "%s", fault->text);
 }
 
+static unsigned int vanished; /* how often that was told */
+
+static void on_vanished(void *owner, uint32_t map_id)
+{
+	vanished++;
+}
+
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.starved = on_starved,
@@ -301,6 +308,7 @@ static const struct dm_maps_events events = {
 	.shared = on_shared,
 	.kept = on_fault,
 	.removed = on_word,
+	.vanished = on_vanished,
 };
 
 static int set_up(void **state)
@@ -313,6 +321,7 @@ static int set_up(void **state)
 	memset(kernel.disks, 0, sizeof(kernel.disks));
 	told_failed = 0;
 	trouble[0] = '\0';
+	vanished = 0;
 	shared_by[0] = '\0';
 	no_path = PLANE_NO_PATH_QUEUE;
 	holds_io = false;
@@ -554,6 +563,22 @@ static void a_map_does_without_a_path_that_is_used_by_itself(void **state)
 	expect("load abcd; ", "ABCD");
 }
 
+static void a_map_that_somebody_removed_is_told_of_and_made_again(void **state)
+{
+	publish("A");
+	expect("create a; ", "A");
+	assert_int_equal(vanished, 0);
+	device_remove(-1, kernel.uuid, false, NULL);
+	dm_maps_look(maps, 1, NULL, 0);
+	expect("create a; ", "A");
+	assert_int_equal(vanished, 1);
+	device_remove(-1, kernel.uuid, false, NULL);
+	dm_map_by_id(maps, 1)->work.urgent = true; /* the load meets that before a look does */
+	publish("AA");
+	expect("create ab; ", "AB");
+	assert_int_equal(vanished, 2);
+}
+
 static void a_unit_that_is_used_through_another_disk_becomes_no_map(void **state)
 {
 	use(3);
@@ -783,6 +808,7 @@ int main(void)
 		TEST(a_unit_that_is_used_by_itself_becomes_no_map),
 		TEST(a_unit_that_may_have_two_users_becomes_a_map),
 		TEST(a_map_does_without_a_path_that_is_used_by_itself),
+		TEST(a_map_that_somebody_removed_is_told_of_and_made_again),
 		TEST(a_unit_that_is_used_through_another_disk_becomes_no_map),
 		TEST(a_map_of_before_that_has_the_unit_can_be_taken_over),
 		TEST(a_disk_that_lets_nobody_in_is_used),
