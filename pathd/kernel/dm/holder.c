@@ -162,7 +162,7 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
 		if (entry->d_name[0] == '.')
 			continue;
 		snprintf(path, sizeof(path), "/sys/class/block/%s/dm/uuid", entry->d_name);
-		if (text_file_line(AT_FDCWD, path, uuid, sizeof(uuid)) > 0)
+		if (text_file_line(AT_FDCWD, path, uuid, sizeof(uuid)) >= 0)
 			visit(owner, uuid);
 	}
 }

@@ -31,6 +31,6 @@ bool holder_is_gone(dev_t device);
 bool holder_is_other(dev_t device, uint64_t sequence);
 
 /**
- * holder_visit_maps - the UUIDs of the device-mapper's devices that use this one.
+ * holder_visit_maps - the UUIDs of the device-mapper's devices that use this one; "" of one that has none.
  */
 void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner);

@@ -108,7 +108,6 @@ static void leave_out_unproven(struct dm_table *table)
 	shorten(table, kept);
 }
 
-/* The kernel would refuse it. */
 static bool is_held(const struct dm_table_path *path, char *why, size_t size)
 {
 	return holder_find(path->device, why, size);
@@ -230,6 +229,25 @@ static int refuse_second_user(struct job *job, const char *who, const char *how,
 			 job->request.name, who, how, remedy);
 }
 
+static void note_stranger(void *owner, const char *uuid)
+{
+	*(bool *)owner |= dm_map_identity(uuid) == NULL;
+}
+
+/*
+ * The kernel refuses a disk that is in use, but not for LVM or LUKS on the whole of it: to the kernel all
+ * devices of the device-mapper are one holder.
+ */
+static bool meets_stranger(const struct dm_table *table, const struct dm_table *present)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < table->path_count && !found; i++)
+		if (!names(present, table->paths[i].device))
+			holder_visit_maps(table->paths[i].device, note_stranger, &found);
+	return found;
+}
+
 /*
  * What somebody uses as it is, is left out. A new map is not made of the others then: the same data
  * would have two users that do not know of each other. Returns 1 if any was left out.
@@ -308,7 +326,7 @@ static int load(struct job *job, const struct dm_table *present)
 	wanted = table->path_count;
 	if (present)
 		leave_out(job, NULL, is_other);
-	if (job->request.cautious && leave_out_held(job, present) < 0)
+	if ((job->request.cautious || meets_stranger(table, present)) && leave_out_held(job, present) < 0)
 		return result->fault.code;
 	/* What is left may be what is there. */
 	dm_change_find(table, present, &change);

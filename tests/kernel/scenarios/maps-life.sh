@@ -315,7 +315,16 @@ hears "a map of it cannot be made, and why" " trouble 1 -16 map disk is not made
 ask "$base round-robin queue $all"
 nap 1
 equals "nor one with the others, a second way to the same data" "$(dmsetup ls --target multipath)" "No devices found"
+# As LVM and LUKS have a whole disk, which the kernel would let a map have, too.
+volume_on() { dmsetup create volume --table "0 2048 linear $1 0"; } # DEVICE
+check "somebody has a volume on another" volume_on "$b"
 umount "$work/mnt"
+ask "remove 1"
+hears "the wish for the map ends" " removed 1" 5
+ask "$base round-robin queue $all"
+hears "no map is made over that" " trouble 1 -16 map disk is not made: ${disks[1]} is used by dm-.* .volume." 5
+check "and the kernel has none" is_gone disk
+dmsetup remove --retry volume
 check "it is made when the disk is free" wait_until 15 states_are disk "A A A A"
 ask "$base round-robin queue $b/0 $c/0 $d/0"
 check "one path less" soon states_are disk "A A A"
@@ -324,6 +333,13 @@ ask "$base round-robin queue $all"
 hears "a map that is there does without it, and why is told" " trouble 1 -16 a path is left out of map disk: ${disks[0]} is mounted" 5
 umount "$work/mnt"
 check "and takes it in when it is free" wait_until 15 states_are disk "A A A A"
+ask "$base round-robin queue $b/0 $c/0 $d/0"
+check "one path less again" soon states_are disk "A A A"
+check "somebody has a volume on that" volume_on "$a"
+ask "$base round-robin queue $all"
+hears "the map does without it, too" " trouble 1 -16 a path is left out of map disk: ${disks[0]} is used by" 5
+dmsetup remove --retry volume
+check "until the volume has gone" wait_until 15 states_are disk "A A A A"
 dmsetup reload disk --table "0 $sectors multipath 0 0 1 1 queue-length 0 1 1 $a 1"
 dmsetup resume disk
 check "what somebody else loads is put right" soon table_is disk "0 $sectors multipath 1 queue_if_no_path 0 1 1 round-robin 0 4 1 $a 1 $b 1 $c 1 $d 1"
