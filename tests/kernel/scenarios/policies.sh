@@ -26,17 +26,21 @@ groups() {
 				words = words (words == "" ? "" : " ") $i ":" $(i + 2)
 		print words }'
 }
-# Sectors written by each disk since the last time, in the order of $(disks_of).
-written() {
-	local disk now index=0 stat
-	spread=()
-	for disk in $(disks_of); do
-		read -ra stat <"/sys/block/$disk/stat"
-		now=${stat[6]}
-		spread+=($((now - ${written_before[index]:-0})))
-		written_before[index]=$now
-		index=$((index + 1))
+read -ra path_disks <<<"$(disks_of)"
+# Sectors written by each disk since it had those of $written_before, into $spread; true: so many in all.
+has_written() { # SECTORS
+	local index stat sum=0
+	for index in "${!path_disks[@]}"; do
+		read -ra stat <"/sys/block/${path_disks[index]}/stat"
+		spread[index]=$((stat[6] - ${written_before[index]:-0}))
+		sum=$((sum + spread[index]))
 	done
+	[ $sum -ge "$1" ]
+}
+count_from_here() {
+	written_before=()
+	has_written 0
+	written_before=("${spread[@]}")
 }
 carrying() { # how many disks took a fair part
 	local sectors n=0
@@ -53,10 +57,8 @@ policy() { # NAME GROUPS DISKS [OPTION…]
 	check "$name: set" ctl policy set "$map" "$name" "$@"
 	check "$name: its table" wait_until 5 eval '[[ $(groups) == $groups ]]'
 	equals "$name: four paths are active" "$(active_paths "$map")" 4
-	nap 0.3
-	written
-	nap 1
-	written
+	count_from_here
+	wait_until 10 has_written 2000 || not_ok "$name: writes go on" "${spread[*]}"
 	equals "$name: disks that carry the writes" "$(carrying)" "$disks"
 	echo "$name: $(groups); ${spread[*]}" >&2
 }
