@@ -36,7 +36,6 @@ equals "with a session through each portal" "$(sessions_up)" 2
 equals "and two maps" "$(maps | wc -l)" 2
 map=$(maps | head -1)
 wwid=$(map_field "$map" identity)
-numbers=$(ctl session list --names)
 
 refused "a command does not take back what a file says" "conf.d/storage.conf" 1 ctl portal remove "127.0.0.1:${tgt_ports[0]}"
 refused "nor a login" "conf.d/storage.conf" 1 ctl persistent remove "$iqn"
@@ -78,11 +77,13 @@ sed -i "s/^secret-file.*/secret-file = \/nowhere/" "$storage"
 refused "a secret that is not there is named" "/nowhere" 1 ctl reload
 say_portals
 
-numbers=$(ctl session list --names) # a login after a logout has got new ones
+# Which portal has which number depends on who answered first, and the list's order is not kept.
+session_numbers() { ctl session list --json | jq -er '.sessions[] | "\(.id) \(.portal)"' | sort | xargs; }
+numbers=$(session_numbers) # a login after a logout has got new ones
 end_pathd
 start_pathd
 check "all is there after a restart" wait_until 20 eval '[ "$(sessions_up)" = 2 ]'
-equals "sessions have the same numbers" "$(ctl session list --names)" "$numbers"
+equals "sessions have the same numbers" "$(session_numbers)" "$numbers"
 refused "and nothing is to be done" "^nothing changed$" 0 ctl reload
 
 check "logged out everywhere" ctl logout "$iqn"
