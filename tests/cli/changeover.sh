@@ -44,7 +44,9 @@ map)
 	echo HEADING
 	[ ! -e no-maps ] || exit 0
 	[[ $4 != identity,* ]] || printf '3600a  '
-	[ -e other-map ] && echo dm-7 || echo dm-0 ;;
+	[ "$4" != map,device ] || printf 'one  '
+	[ -e other-map ] && echo dm-7 || echo dm-0
+	[ ! -e unmade ] || { [ "$4" = map,device ] && echo 'two  -' || echo -; } ;;
 status) echo "\"plane\": \"$([ -e engine ] && echo engine || echo kernel)\"," ;;
 ipsec) echo HEADING; [ ! -e ipsec ] || echo 192.0.2.1:3260 ;;
 node) echo '"name": "iqn.2026-01.org.example:host"' ;;
@@ -65,7 +67,7 @@ changeover() { # WAY
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/bin"/{told,go,slow,no-*,pathd-runs,other-map,engine,ipsec,beside,blacklisted}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
+begin() { rm -f "$work/bin"/{told,go,slow,no-*,pathd-runs,other-map,engine,ipsec,beside,blacklisted,unmade}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
 told() { grep -c -- "$1" "$work/bin/told"; } # PATTERN
 is_told() { [ "$(told "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -83,6 +85,10 @@ touch "$work/etc/pathd/conf.d/zz-leave.conf"
 check "import" changeover import
 equals "pathd does not go on leaving" "$(ls "$work/etc/pathd/conf.d")" ""
 equals "it is enabled before the others end" "$(grep -m 1 '^enable\|^mask' "$work/bin/told")" "enable pathd.service"
+
+begin unmade
+equals "a map that is not made does not count, and is named" "$(changeover import)" "pathd has 1 sessions and 1 maps; iscsid and multipathd have ended
+map two is not made yet: \`pathctl status\` says why"
 
 begin no-iscsi
 refused "ports of other transports are no sessions" "who had them has them again" 1 changeover import
