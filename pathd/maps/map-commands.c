@@ -602,6 +602,11 @@ void map_on_shared(struct map *map, const struct fault *fault)
 		events_emit(map->manager->events, &subject, "its unit has no user beside it any more");
 		return;
 	}
+	if (map->config->allow_second_user) { /* the event is that of map_on_trouble() */
+		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s", fault->text);
+		refusal_keep(map->manager, &map->second_user, "map", name, why, "it takes that path when this use has ended");
+		return;
+	}
 	snprintf(why, sizeof(why), "its unit has another user, which destroys data: %.200s",
 		 fault->text);
 	refusal_keep(map->manager, &map->second_user, "map", name, why, hint);

@@ -16,6 +16,8 @@
 
 #include "mounted.h"
 
+#define MAP_TEXT_SIZE 256 /* a name or a UUID: the device-mapper's have at most 129 bytes */
+
 static void dir_closep(DIR **dir)
 {
 	if (*dir)
@@ -46,17 +48,36 @@ static bool first_holder(int at, char name[NAME_MAX + 1])
 	return false;
 }
 
+/* False: @holder is not the device-mapper's. */
+static bool read_of_map(const char *holder, const char *attribute, char text[MAP_TEXT_SIZE])
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "/sys/class/block/%s/dm/%s", holder, attribute);
+	return text_file_line(AT_FDCWD, path, text, MAP_TEXT_SIZE) >= 0;
+}
+
+/* LVM hides a group whose unit has several disks and no map, unless it is told the disk. */
+static void name_holder(const char *name, const char *holder, char *text, size_t size)
+{
+	char map[MAP_TEXT_SIZE], uuid[MAP_TEXT_SIZE];
+
+	if (!read_of_map(holder, "name", map))
+		snprintf(text, size, "%s is used by %s", name, holder);
+	else if (strncmp(name, "dm-", 3) != 0 && read_of_map(holder, "uuid", uuid) && strncmp(uuid, "LVM-", 4) == 0)
+		snprintf(text, size, "%s is used by %s (%s), which `vgchange -an --devices /dev/%s` ends", name,
+			 holder, map, name);
+	else
+		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);
+}
+
 /* @at: the folder of the disk or partition @name in sysfs. */
 static bool is_held(int at, const char *name, dev_t device, char *text, size_t size)
 {
-	char path[PATH_MAX], holder[NAME_MAX + 1], more[300];
+	char holder[NAME_MAX + 1], more[300];
 
 	if (first_holder(at, holder)) {
-		snprintf(path, sizeof(path), "/sys/class/block/%s/dm/name", holder);
-		if (text_file_line(AT_FDCWD, path, more, sizeof(more)) > 0)
-			snprintf(text, size, "%s is used by %s (%s)", name, holder, more);
-		else
-			snprintf(text, size, "%s is used by %s", name, holder);
+		name_holder(name, holder, text, size);
 		return true;
 	}
 	if (!mounted_find(device, more, sizeof(more)))
@@ -150,19 +171,48 @@ bool holder_is_other(dev_t device, uint64_t sequence)
 	       strtoull(line, NULL, 10) != sequence;
 }
 
-void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner)
+static DIR *open_holders(dev_t device)
 {
-	char path[PATH_MAX], uuid[256];
-	cleanup(dir_closep) DIR *dir = NULL;
-	const struct dirent *entry;
+	char path[64];
 
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", major(device), minor(device));
-	dir = opendir(path);
-	while (dir && (entry = readdir(dir))) {
-		if (entry->d_name[0] == '.')
-			continue;
-		snprintf(path, sizeof(path), "/sys/class/block/%s/dm/uuid", entry->d_name);
-		if (text_file_line(AT_FDCWD, path, uuid, sizeof(uuid)) >= 0)
-			visit(owner, uuid);
-	}
+	return opendir(path);
+}
+
+/* Its name, "dm-0", until the next call; NULL: no more. */
+static const char *next_map(DIR *holders, char uuid[MAP_TEXT_SIZE])
+{
+	const struct dirent *entry;
+
+	while (holders && (entry = readdir(holders)))
+		if (entry->d_name[0] != '.' && read_of_map(entry->d_name, "uuid", uuid))
+			return entry->d_name;
+	return NULL;
+}
+
+void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner)
+{
+	cleanup(dir_closep) DIR *holders = open_holders(device);
+	char uuid[MAP_TEXT_SIZE];
+
+	while (next_map(holders, uuid))
+		visit(owner, uuid);
+}
+
+bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
+		     size_t size)
+{
+	cleanup(dir_closep) DIR *holders = open_holders(device);
+	char uuid[MAP_TEXT_SIZE], name[NAME_MAX + 1];
+	cleanup(closep) int at = -1;
+	const char *holder;
+
+	do
+		holder = next_map(holders, uuid);
+	while (holder && !fits(owner, uuid));
+	if (holder)
+		at = open_device(device, name);
+	if (at >= 0)
+		name_holder(name, holder, text, size);
+	return at >= 0;
 }

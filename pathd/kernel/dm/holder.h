@@ -34,3 +34,7 @@ bool holder_is_other(dev_t device, uint64_t sequence);
  * holder_visit_maps - the UUIDs of the device-mapper's devices that use this one; "" of one that has none.
  */
 void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner);
+
+/** holder_find_map - the first of these that @fits. @text: as of holder_find(); not touched when none does */
+bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
+		     size_t size);

@@ -205,9 +205,9 @@ static int load_once(struct job *job, const struct dm_table *present)
 	return 0;
 }
 
-static void note_map(void *owner, const char *uuid)
+static bool is_map(void *owner, const char *uuid)
 {
-	*(bool *)owner |= dm_map_identity(uuid) != NULL;
+	return dm_map_identity(uuid) != NULL;
 }
 
 /*
@@ -216,11 +216,11 @@ static void note_map(void *owner, const char *uuid)
  */
 static const char *remedy(dev_t device)
 {
-	bool found = false;
+	char why[256];
 
-	holder_visit_maps(device, note_map, &found);
-	return found ? "adopt = all in [daemon] takes that map over, with its sessions"
-		     : "allow-second-user = yes in [map] ends this check";
+	return holder_find_map(device, is_map, NULL, why, sizeof(why))
+		       ? "adopt = all in [daemon] takes that map over, with its sessions"
+		       : "allow-second-user = yes in [map] ends this check";
 }
 
 static int refuse_second_user(struct job *job, const char *who, const char *how, const char *remedy)
@@ -229,9 +229,9 @@ static int refuse_second_user(struct job *job, const char *who, const char *how,
 			 job->request.name, who, how, remedy);
 }
 
-static void note_stranger(void *owner, const char *uuid)
+static bool is_stranger(void *owner, const char *uuid)
 {
-	*(bool *)owner |= dm_map_identity(uuid) == NULL;
+	return !is_map(owner, uuid);
 }
 
 /*
@@ -240,12 +240,13 @@ static void note_stranger(void *owner, const char *uuid)
  */
 static bool meets_stranger(const struct dm_table *table, const struct dm_table *present)
 {
-	bool found = false;
+	char why[256];
 
-	for (size_t i = 0; i < table->path_count && !found; i++)
-		if (!names(present, table->paths[i].device))
-			holder_visit_maps(table->paths[i].device, note_stranger, &found);
-	return found;
+	for (size_t i = 0; i < table->path_count; i++)
+		if (!names(present, table->paths[i].device) &&
+		    holder_find_map(table->paths[i].device, is_stranger, NULL, why, sizeof(why)))
+			return true;
+	return false;
 }
 
 /*
@@ -262,8 +263,7 @@ static int leave_out_held(struct job *job, const struct dm_table *present)
 	if (!result->device.exists && !job->request.shared)
 		return refuse_second_user(job, result->trouble.text, "",
 					  "allow-second-user = yes in [map] ends this check");
-	if (!job->request.shared)
-		result->shared = result->trouble;
+	result->shared = result->trouble;
 	return 1;
 }
 
@@ -278,7 +278,8 @@ static bool is_used(const struct job *job, dev_t device, char *why, size_t size)
 
 /*
  * Somebody may use the unit through a disk that the table does not name, so that the kernel would not
- * refuse it. A map that is there goes on: it has its users already.
+ * refuse it; nor does it refuse LVM or LUKS on one that the table has. A map that is there goes on: it has
+ * its users already.
  */
 static int look_at_others(struct job *job, const struct dm_table *present)
 {
@@ -295,6 +296,9 @@ static int look_at_others(struct job *job, const struct dm_table *present)
 						  remedy(device));
 		fault_set(&result->shared, -EBUSY, "%s", why);
 	}
+	for (size_t i = 0; present && !job->request.shared && i < present->path_count; i++)
+		if (holder_find_map(present->paths[i].device, is_stranger, NULL, why, sizeof(why)))
+			fault_set(&result->shared, -EBUSY, "%s", why);
 	result->looked = true;
 	return 0;
 }

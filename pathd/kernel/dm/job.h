@@ -27,7 +27,7 @@ struct job_request {
 	struct dm_table *table; /* APPLY: wanted; STATUS: read before, or NULL */
 	dev_t *others;          /* disks that show the unit, and are no paths */
 	size_t other_count;
-	bool shared;            /* APPLY: a map may have these beside it */
+	bool shared;            /* a map may have users of these beside it */
 	bool force;             /* REMOVE */
 	bool cautious;          /* APPLY: leave out at once what somebody else holds */
 	bool with_stats;        /* STATUS, */

@@ -169,6 +169,7 @@ static struct dm_table *copy_table(const struct dm_table *table)
 /* While paths are left out the next load tells more. */
 static void ask_for_others(struct dm_map *map, struct job_request *request)
 {
+	request->shared = map->wish.shared;
 	request->suspects = map->kernel.shared.code < 0;
 	if (!map->work.want_others || map->work.failures > 0)
 		return;

@@ -5,6 +5,7 @@
  */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -198,6 +199,8 @@ int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_tabl
 	return 0;
 }
 
+static atomic_uint below_volume; /* minor of a disk that LVM has, which the kernel lets a map have, too */
+
 bool holder_find(dev_t device, char *text, size_t size)
 {
 	bool used;
@@ -237,8 +240,17 @@ bool holder_is_other(dev_t device, uint64_t sequence)
 
 void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner)
 {
+}
+
+bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
+		     size_t size)
+{
 	if (minor(device) == kernel.mapped)
-		visit(owner, "mpath-1of-another-program");
+		return fits(owner, "mpath-1of-another-program");
+	if (minor(device) != atomic_load(&below_volume) || !fits(owner, "LVM-1"))
+		return false;
+	snprintf(text, size, "a volume");
+	return true;
 }
 
 int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
@@ -647,6 +659,20 @@ static void a_second_user_who_comes_later_is_seen(void **state)
 	use(0);
 }
 
+static void a_volume_on_a_disk_of_the_table_is_a_second_user(void **state)
+{
+	publish("AA");
+	expect("create ab; ", "AB");
+	below_volume = 2;
+	dm_maps_look(maps, 1, NULL, 0);
+	expect("", "AB");
+	assert_string_equal(shared_by, "a volume");
+	below_volume = 0;
+	for (int i = 0; i < 100 && *shared_by; i++)
+		run(100);
+	assert_string_equal(shared_by, "");
+}
+
 static void a_second_user_of_a_path_is_told_until_he_goes(void **state)
 {
 	publish("A-A");
@@ -814,6 +840,7 @@ int main(void)
 		TEST(a_disk_that_lets_nobody_in_is_used),
 		TEST(a_second_user_beside_a_map_is_told_until_he_goes),
 		TEST(a_second_user_who_comes_later_is_seen),
+		TEST(a_volume_on_a_disk_of_the_table_is_a_second_user),
 		TEST(a_second_user_of_a_path_is_told_until_he_goes),
 		TEST(a_second_user_whose_disk_goes_is_told_no_more),
 		TEST(a_disk_replaced_during_the_load_never_comes_into_use),
