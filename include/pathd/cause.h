@@ -65,6 +65,7 @@ enum cause {
 
 	/* What was asked for would harm somebody. */
 	CAUSE_MAP_IN_USE,
+	CAUSE_DISK_IN_USE, /* otherwise than through a map */
 	CAUSE_LAST_SESSION,
 	CAUSE_STILL_USED, /* what no file says any more */
 	CAUSE_LAST_PATH,

@@ -328,7 +328,10 @@ struct plane_events {
 
 	/** The map cannot be made as published; the plane tries again. ->code 0: now it is made. */
 	void (*map_trouble)(void *owner, uint32_t map_id, const struct fault *fault);
-	/** Who uses the unit of a map beside it, by a disk as it is. ->code 0: nobody any more. */
+	/**
+	 * Who uses the unit of a map beside it, by a disk as it is; of a map that is ->shared only who keeps a
+	 * path out of it. ->code 0: nobody any more.
+	 */
 	void (*map_shared)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() could not end the map (-EBUSY: in use); it is as it was before. */
 	void (*map_kept)(void *owner, uint32_t map_id, const struct fault *fault);
@@ -525,6 +528,17 @@ struct plane_ops {
 			 char identity[PLANE_NAME_MAX]);
 	/** How many have the map open now? map_clients() follows, with the same number, too. */
 	void (*map_look)(struct plane *plane, uint32_t map_id);
+	/**
+	 * Does somebody use a disk of the session otherwise than through a published map: mounted, below LVM
+	 * or ZFS, in a map of before? Who only has it open is not seen. Reads /sys and /proc.
+	 * @lun: NULL: any of its disks
+	 * @since_ms: of the loop's clock, not 0; what was found before does not count
+	 *
+	 * Returns 0, or in @fault -EBUSY, which names him, or -EAGAIN: not known yet. After both it is looked
+	 * anew: call again.
+	 */
+	int (*check_disks)(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
+			   struct fault *fault);
 	/**
 	 * The Login PDUs of a session that the plane keeps must go through it.
 	 * @fd: connected; stays the caller's, who hands it over by session_attach() in the end

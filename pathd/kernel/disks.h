@@ -137,6 +137,13 @@ void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t 
  */
 void disks_depth(struct disks *disks, const struct disk_port *port, const uint64_t *lun,
 		 uint32_t depth);
+/**
+ * disks_check_free - has nobody the disk for himself alone, as a mount in whatever namespace does?
+ * @since_ms: of the loop's clock, not 0; what was found before does not count
+ *
+ * Returns 0, -EBUSY, or -EAGAIN: not known yet. After an error the kernel is asked anew: call again.
+ */
+int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms);
 /** End the device; also one that a scan is about to make. */
 void disks_forget(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /** The same, unless somebody uses it. */

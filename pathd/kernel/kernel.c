@@ -164,6 +164,7 @@ const struct plane_ops plane_kernel = {
 	.map_found = kernel_map_found,
 	.unit_map = kernel_unit_map,
 	.map_look = kernel_map_look,
+	.check_disks = kernel_check_disks,
 	.nexus_adopt = kernel_nexus_adopt,
 	.adoption_end = kernel_adoption_end,
 	.login_open = kernel_login_open,

@@ -289,6 +289,10 @@ void kernel_others_release(struct plane *plane, struct kernel_map *map);
 void kernel_others_come(struct plane *plane, const struct disk *disk);
 void kernel_unit_expect(struct plane *plane, const char *identity, bool expected);
 
+/* kernel-users.c */
+int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
+		       struct fault *fault);
+
 /* kernel-maps.c */
 struct kernel_path *kernel_map_path(const struct kernel_map *map, uint32_t path_id);
 /** The kernel has its table: the claims of its disks follow, and the limits of its sessions. */

@@ -111,6 +111,15 @@ bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t devic
 bool dm_maps_device_held(const struct dm_maps *maps, dev_t device);
 
 /**
+ * dm_maps_check_device - who uses it otherwise than through a map that is published? Reads /sys and /proc.
+ * @since_ms: of the loop's clock, not 0; users that were counted before do not count
+ *
+ * Returns 0: nobody; -ENOENT: nobody who can be seen, and no map has it; or in @fault -EBUSY, which names
+ * him, or -EAGAIN: a map of before has it, whose users are being counted.
+ */
+int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault);
+
+/**
  * Has what is above the device writes out that may have gone to it? Also when nobody can tell.
  * @root: "", or a folder with files of /sys for tests
  */

@@ -33,6 +33,7 @@ kernel_glue_lib = static_library(
     'kernel-others.c',
     'kernel-sessions.c',
     'kernel-table.c',
+    'kernel-users.c',
     'kernel.c',
   ),
   include_directories : [include_dir, include_directories('..')],

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A unit is detached: its map ends, which the plane refuses while somebody uses it; then nobody writes any
- * more, and the unit flushes its cache; that it is not wanted is on disk before its paths end, and with them
- * its disks. A daemon that dies in between leaves a map that comes back, or disks that the next one ends.
+ * A unit is detached once nobody uses its disks as they are: its map ends, which the plane refuses while
+ * somebody uses it; then nobody writes any more, and the unit flushes its cache; that it is not wanted is on
+ * disk before its paths end, and with them its disks. A daemon that dies in between leaves a map that comes
+ * back, or disks that the next one ends.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -42,7 +43,7 @@ struct unit_detach {
 	bool force;
 	enum detach_stage stage;
 	bool removing;          /* the plane was asked to end its map, and has not answered */
-	uint64_t busy_ms;       /* until then a map in use is asked to end again */
+	uint64_t busy_ms;       /* until then users of its map or disks may go; 0: not its turn yet */
 	struct unit_flush flush;
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
@@ -627,11 +628,25 @@ static uint64_t busy_until_ms(const struct unit_detach *detach)
 	return MIN_OF(detach->deadline_ms, manager_now_ms(detach->manager) + wait_ms);
 }
 
+/* The plane refuses to end a map that is in use, but not a disk. @why: of unit_end_check() */
+static int wait_for_disks(struct unit_detach *detach, const struct map *map, const struct fault *why,
+			  struct fault *fault)
+{
+	const uint64_t until_ms = why->code == -EAGAIN ? detach->deadline_ms + REMOVAL_MS : detach->busy_ms;
+
+	if (manager_now_ms(detach->manager) >= until_ms)
+		return fault_because(fault, CAUSE_DISK_IN_USE, -EBUSY, "%s stays: %s",
+				     map ? map->record->stored.name : detach->name, why->text);
+	look_later(detach);
+	return 0;
+}
+
 /* Returns 0: on_removed() or the timer goes on. */
 static int begin_in_turn(struct unit_detach *detach, struct fault *fault)
 {
 	struct manager *manager = detach->manager;
 	struct map *map = map_of(detach);
+	struct fault why = { 0 };
 	int code;
 
 	if (!has_its_turn(detach))
@@ -643,6 +658,10 @@ static int begin_in_turn(struct unit_detach *detach, struct fault *fault)
 		map = map_find(manager, detach->wwid);
 	if (!map)
 		map = find_map(manager, &detach->places);
+	if (detach->busy_ms == 0)
+		detach->busy_ms = busy_until_ms(detach);
+	if (!detach->force && unit_end_check(manager, &detach->places, map, detach->begun_ms, &why) < 0)
+		return wait_for_disks(detach, map, &why, fault);
 	unit_attach_cancel(manager, &detach->places, true);
 	if (!map && detach->command && is_out_of_sight(manager, &detach->places, detach->wwid)) {
 		if (!is_late(detach) || detach->places.count == 0)
@@ -652,7 +671,6 @@ static int begin_in_turn(struct unit_detach *detach, struct fault *fault)
 		detach->flush.has_cache = true;
 	}
 	detach->stage = map ? DETACH_REMOVING : DETACH_FLUSHING;
-	detach->busy_ms = busy_until_ms(detach);
 	if (!map) {
 		detach->flush.has_cache |= was_left_unflushed(manager, &detach->places);
 		look_later(detach);

@@ -7,6 +7,57 @@
 #include "lun-form.h"
 #include "pathd/scsi-cdb.h"
 
+/** Valid while unit_end_check() runs. */
+struct check {
+	uint64_t since_ms;
+	struct fault *fault;
+	int code;
+};
+
+/* On after one that is not known: all are asked at once. */
+static void check_disk(struct check *check, const struct nexus *nexus, uint64_t lun)
+{
+	const struct manager *manager = nexus->manager;
+
+	if (check->code != -EBUSY)
+		check->code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, &lun, check->since_ms,
+								    check->fault) ?: check->code;
+}
+
+static void check_places(struct check *check, struct nexus *nexus, const struct unit_places *places,
+			 const struct map *map)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_unit *place = &places->places[i];
+		const struct path *path;
+
+		if (!unit_place_is_on(place, nexus))
+			continue;
+		path = unit_place_path(place, nexus);
+		if (!path)
+			check_disk(check, nexus, nexus_lun(nexus, place->lun));
+		else if (!(map && path->map == map) && !unit_place_has_another(place, path))
+			check_disk(check, nexus, path->lun);
+	}
+}
+
+int unit_end_check(struct manager *manager, const struct unit_places *places, const struct map *map,
+		   uint64_t since_ms, struct fault *fault)
+{
+	struct check check = { .since_ms = since_ms, .fault = fault };
+	const struct path *path;
+	struct nexus *nexus;
+
+	if (!manager->setup.plane_ops->check_disks)
+		return 0;
+	if (map)
+		list_for_each(path, &map->paths, in_map)
+			check_disk(&check, path->nexus, path->lun);
+	list_for_each(nexus, &manager->nexuses, node)
+		check_places(&check, nexus, places, map);
+	return check.code;
+}
+
 static int add_disk(struct unit_end *end, const struct nexus *nexus, uint64_t lun)
 {
 	struct ending_disk *grown =

@@ -16,6 +16,13 @@ struct unit_end {
 	size_t disk_count;
 };
 
+/**
+ * unit_end_check - would somebody lose a disk by unit_end_paths() who is no user of @map?
+ *
+ * @since_ms and the result are those of plane_ops.check_disks.
+ */
+int unit_end_check(struct manager *manager, const struct unit_places *places, const struct map *map,
+		   uint64_t since_ms, struct fault *fault);
 /** unit_end_paths - those of @map (NULL: it has none) and all at @places, but of another unit. Never blocks. */
 void unit_end_paths(struct unit_end *end, struct manager *manager, const struct unit_places *places,
 		    const struct map *map);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Logging out. Sessions that carry the last path of a map somebody uses stay, unless it is forced.
+ * Logging out. Sessions that carry the last path of a map somebody uses stay, unless it is forced; and so do
+ * those with a disk that somebody uses as it is.
  * In the kernel everybody may open a map for a moment (udev does after each change): there the
  * question is asked anew, and again for a while, before a logout is refused. A logout of all sessions
  * leaves out those that somebody needs. And whoever was told that
@@ -21,6 +22,13 @@
 #define FIRST_LOOK_MS 20
 #define LOOK_AGAIN_MS 100
 #define LOOKS_MAX 10
+#define DISKS_TELL_MS 10000 /* our limit for the kernel to tell who has a disk */
+
+/* A session that a logout of all leaves out for the user of a disk. */
+struct spared {
+	uint32_t session_id;
+	struct fault why;
+};
 
 /* A logout that waits for users to go. */
 struct logout_wait {
@@ -31,7 +39,10 @@ struct logout_wait {
 	char *target;
 	char *portal;
 	sd_event_source *timer;
+	uint64_t begun_ms;
 	unsigned int looks;
+	struct spared *spared;
+	size_t spared_count;
 	struct fault refusal; /* of a map that did not end; ->code 0: none did so */
 };
 
@@ -57,6 +68,15 @@ static bool is_leaving(const struct nexus *nexus, const struct manager_which *wh
 	return nexus->kind == NEXUS_ISCSI && !nexus->needed && nexus_selected(nexus, which);
 }
 
+/* It answers, but the kernel's table is without its disk. */
+static bool is_left_out(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	return path->map->second_user &&
+	       manager->setup.plane_ops->check_disks(manager->plane, path->nexus->id, &path->lun, 1, NULL) == -EBUSY;
+}
+
 static bool loses_last_path(const struct map *map, const struct manager_which *which)
 {
 	const struct path *path;
@@ -67,7 +87,7 @@ static bool loses_last_path(const struct map *map, const struct manager_which *w
 		if (dsm_path_in_service(&path->dsm)) {
 			if (is_leaving(path->nexus, which))
 				lost++;
-			else
+			else if (!is_left_out(path))
 				left++;
 		}
 	return lost > 0 && left == 0;
@@ -224,6 +244,7 @@ static void free_wait(struct logout_wait *wait)
 	sd_event_source_disable_unref(wait->timer);
 	free(wait->target);
 	free(wait->portal);
+	free(wait->spared);
 	free(wait);
 }
 
@@ -257,12 +278,79 @@ static void refuse(struct logout_wait *wait, const struct fault *fault)
 	free_wait(wait);
 }
 
+/* As plane_ops.check_disks, of one session that would end. */
+static int check_session(const struct nexus *nexus, const struct manager_which *which, uint64_t since_ms,
+			 struct fault *fault)
+{
+	const struct manager *manager = nexus->manager;
+	struct fault why = { 0 };
+	int code = 0;
+
+	if (nexus->wanted && is_leaving(nexus, which))
+		code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, NULL, since_ms, &why);
+	if (code < 0)
+		fault_because(fault, which->spares_users ? CAUSE_STILL_USED : CAUSE_DISK_IN_USE, -EBUSY,
+			      "session %u stays: %s", nexus->id, why.text);
+	return code;
+}
+
+/* Of all that would end. @fault: a user, if one is known. Returns -EAGAIN while any is not known. */
+static int check_disks(struct manager *manager, const struct manager_which *which, uint64_t since_ms,
+		       struct fault *fault)
+{
+	const struct nexus *nexus;
+	bool unknown = false;
+	bool used = false;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		const int code = check_session(nexus, which, since_ms, used ? NULL : fault);
+
+		unknown |= code == -EAGAIN;
+		used |= code == -EBUSY;
+	}
+	return unknown ? -EAGAIN : used ? -EBUSY : 0;
+}
+
+/* Before maps end: after that nothing would be known of their disks. */
+static int spare_sessions(struct logout_wait *wait, struct fault *fault)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &wait->manager->nexuses, node) {
+		struct spared spared = { .session_id = nexus->id };
+		struct spared *grown;
+
+		if (check_session(nexus, &wait->which, wait->begun_ms, &spared.why) == 0)
+			continue;
+		grown = reallocarray(wait->spared, wait->spared_count + 1, sizeof(*grown));
+		if (!grown)
+			return fault_set(fault, -ENOMEM, "no memory for a logout");
+		wait->spared = grown;
+		grown[wait->spared_count++] = spared;
+	}
+	return 0;
+}
+
+/* As find_needed(), and before it: a map loses nothing that has a path through one of these. */
+static void need_spared(const struct logout_wait *wait, struct command *command)
+{
+	for (size_t i = 0; i < wait->spared_count; i++) {
+		struct nexus *nexus = nexus_by_id(wait->manager, wait->spared[i].session_id);
+
+		if (!nexus)
+			continue;
+		nexus->needed = true;
+		command_part_session(command, nexus->portal, NULL, nexus->id, &wait->spared[i].why);
+	}
+}
+
 /* Returns false when there is none to wait for. */
 static bool end_maps(struct logout_wait *wait)
 {
 	struct map *map;
 	bool any = false;
 
+	need_spared(wait, NULL);
 	find_needed(wait->manager, &wait->which, false, NULL);
 	list_for_each(map, &wait->manager->maps, node)
 		if (map->published && !map->removing && loses_last_path(map, &wait->which)) {
@@ -285,6 +373,7 @@ static void go_on(struct logout_wait *wait)
 		refuse(wait, &wait->refusal);
 		return;
 	}
+	need_spared(wait, wait->command);
 	find_needed(wait->manager, &wait->which, true, wait->command);
 	log_out(wait->manager, &wait->which, false, take(wait->command));
 	free_wait(wait);
@@ -307,17 +396,20 @@ static int on_look(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct logout_wait *wait = owner;
 	struct manager *manager = wait->manager;
+	const uint64_t now_ms = manager_now_ms(manager);
+	const bool last = ++wait->looks >= LOOKS_MAX;
 	struct fault fault = { 0 };
+	int code = check_users(manager, &wait->which, &fault);
 
-	if (check_users(manager, &wait->which, &fault) == 0 ||
-	    (wait->which.all && wait->looks + 1 == LOOKS_MAX)) {
-		if (!end_maps(wait))
-			go_on(wait);
-	} else if (++wait->looks < LOOKS_MAX) {
+	if (code == 0 || (last && wait->which.all))
+		code = check_disks(manager, &wait->which, wait->begun_ms, &fault);
+	if (code == -EAGAIN ? now_ms < wait->begun_ms + DISKS_TELL_MS : code < 0 && !last) {
 		look(manager, &wait->which);
-		timer_set(wait->timer, manager_now_ms(manager) + LOOK_AGAIN_MS);
-	} else {
+		timer_set(wait->timer, now_ms + LOOK_AGAIN_MS);
+	} else if (code < 0 && (!wait->which.all || spare_sessions(wait, &fault) < 0)) {
 		refuse(wait, &fault);
+	} else if (!end_maps(wait)) {
+		go_on(wait);
 	}
 	return 0;
 }
@@ -332,6 +424,7 @@ static int wait_for_users(struct manager *manager, const struct manager_which *w
 	list_append(&manager->logouts, &wait->node);
 	wait->manager = manager;
 	wait->command = command;
+	wait->begun_ms = manager_now_ms(manager);
 	wait->target = which->target ? strdup(which->target) : NULL;
 	wait->portal = which->portal ? strdup(which->portal) : NULL;
 	wait->which = *which;
@@ -438,7 +531,7 @@ int manager_logout(struct manager *manager, const struct manager_which *which, b
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	if (asks && look(manager, which)) {
+	if (asks && (look(manager, which) || check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
 		code = wait_for_users(manager, which, command, fault);
 		if (code < 0)
 			command_drop(command);

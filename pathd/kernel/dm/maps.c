@@ -453,6 +453,49 @@ bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 	return holder_find(device, why, sizeof(why)) && !dm_maps_have(maps, is_device, &device);
 }
 
+/** Valid while dm_maps_check_device() runs. */
+struct user_search {
+	struct dm_maps *maps;
+	uint64_t since_ms;
+	bool mapped;  /* a map that we know has the device, */
+	bool unknown; /* and its users are being counted */
+};
+
+/* Users of a map that is published are the manager's to count; of one that was only found it knows nothing. */
+static bool is_user(void *owner, const char *uuid)
+{
+	struct user_search *search = owner;
+	struct dm_map *map = dm_map_by_uuid(search->maps, uuid);
+	bool known;
+
+	if (!map)
+		return true;
+	search->mapped = true;
+	if (map->wish.name)
+		return false;
+	known = map->kernel.stats_at_ms >= search->since_ms;
+	if (known && map->kernel.users == 0)
+		return false;
+	search->unknown = !known;
+	map->work.want_stats = true;
+	dm_map_update(map);
+	return true;
+}
+
+int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)
+{
+	struct user_search search = { .maps = maps, .since_ms = since_ms };
+	char why[256];
+
+	if (holder_find_map(device, is_user, &search, why, sizeof(why)))
+		return search.unknown ? fault_set(fault, -EAGAIN, "%s, and its users are not known yet", why)
+				      : fault_set(fault, -EBUSY, "%s", why);
+	if (search.mapped || holder_is_gone(device))
+		return 0;
+	/* A map of ours may be taking it just now: who asks again hears that. */
+	return holder_find(device, why, sizeof(why)) ? fault_set(fault, -EBUSY, "%s", why) : -ENOENT;
+}
+
 /* ---- counters ---- */
 
 static void refresh(struct dm_map *map)

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* What is written to sysfs for one device or all of a port. */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "base/cleanup.h"
 
 #include "disks-private.h"
 
@@ -38,20 +35,6 @@ static void revive(const struct disk_address *address)
 {
 	if (sysfs_read_state(address) == DISK_OFFLINE)
 		sysfs_write_attribute(address, "state", "running\n"); /* not without the newline */
-}
-
-/* Mounted, held by device-mapper, or opened by somebody for himself alone. */
-static bool is_used(const struct disk_address *address)
-{
-	struct sysfs_device device;
-	char node[48];
-	cleanup(closep) int fd = -1;
-
-	if (sysfs_read_device(address, &device) < 0 || device.block == 0)
-		return false;
-	snprintf(node, sizeof(node), "/dev/%s", device.name);
-	fd = open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
-	return fd < 0 && errno == EBUSY;
 }
 
 static void set_timeouts(const struct action_job *job, const struct disk_address *address)
@@ -91,7 +74,7 @@ static void run_action(struct crew_job *crew_job)
 			sysfs_write_attribute(&job->addresses[i], "delete", "1");
 			break;
 		case ACTION_DELETE_UNUSED:
-			if (!is_used(&job->addresses[i]))
+			if (!held_now(&job->addresses[i]))
 				sysfs_write_attribute(&job->addresses[i], "delete", "1");
 			break;
 		case ACTION_REVIVE:

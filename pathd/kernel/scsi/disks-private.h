@@ -3,8 +3,8 @@
  * Inside the SCSI disks: who does what. listen.c hears of devices, units.c keeps the table and
  * tells, calls.c takes commands, channel.c moves them through sg (sg-send.c in a thread), trial.c
  * moves reads through the block device, reset.c resets units, scan.c makes devices, states.c looks at states, actions.c
- * writes to sysfs, renew.c has requests made anew, claims.c marks what is ours, targets.c names ports of other transports. All of
- * it in the loop thread but for run() of jobs.
+ * writes to sysfs, renew.c has requests made anew, claims.c marks what is ours, held.c asks who else has a disk, targets.c names
+ * ports of other transports. All of it in the loop thread but for run() of jobs.
  */
 #pragma once
 
@@ -127,6 +127,11 @@ void channel_abandon(struct disk_call *call);
 /** The unit is gone. */
 void channel_detach(struct sg_channel *channel);
 void channels_close(struct disks *disks);
+
+/* ---- held.c ---- */
+
+/** Mounted, below device-mapper, or opened by somebody for himself alone. In a thread: may wait for the disk. */
+bool held_now(const struct disk_address *address);
 
 /* ---- trial.c ---- */
 

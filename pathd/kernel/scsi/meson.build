@@ -10,6 +10,7 @@ disks_lib = static_library(
     'claims.c',
     'crew.c',
     'disks.c',
+    'held.c',
     'listen.c',
     'trial.c',
     'renew.c',

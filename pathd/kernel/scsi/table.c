@@ -84,6 +84,7 @@ struct port *disk_table_port(struct disk_table *table, const struct disk_port *a
 	list_init(&port->scans);
 	crew_lane_init(&port->send);
 	crew_lane_init(&port->work);
+	crew_lane_init(&port->open);
 	/* First, for those that come soon after. */
 	list_prepend(&table->ports, &port->node);
 	return port;

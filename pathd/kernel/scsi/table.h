@@ -30,6 +30,7 @@ struct port {
 	bool luns_changed; /* to be told */
 	struct crew_lane send; /* commands to sg */
 	struct crew_lane work; /* scans, deletions, writes to sysfs */
+	struct crew_lane open; /* opens that tell who has a disk */
 	struct list scans;     /* struct scan: LUNs that are looked for */
 	size_t sweep_left;     /* units whose state is to be read: see states.c */
 	bool sweep_again;      /* states changed since the last sweep began */
@@ -52,6 +53,9 @@ struct unit {
 	bool lent;     /* it had no scheduler, and has one while it is below a map */
 	uint32_t declined; /* ->list of the last REPORT LUNS that it refused, being gone itself */
 	bool claiming; /* to be marked soon, see claims.c */
+	bool opening;  /* to learn whether it is held, see held.c; */
+	bool held;     /* as it was found */
+	uint64_t held_ms; /* when that was asked; 0: never */
 	/* What the kernel has; told in ->disk when udev is done. */
 	dev_t block;
 	char block_name[32];

@@ -81,7 +81,7 @@ void units_end_ports(struct disks *disks)
 	list_for_each_safe(port, after, &disks->table.ports, node)
 		if (port->gone && port->unit_count == 0 && list_empty(&port->scans) &&
 		    !port->luns_changed && crew_lane_idle(disks->crew, &port->send) &&
-		    crew_lane_idle(disks->crew, &port->work))
+		    crew_lane_idle(disks->crew, &port->work) && crew_lane_idle(disks->crew, &port->open))
 			disk_table_remove_port(port);
 }
 

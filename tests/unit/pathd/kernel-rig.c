@@ -339,6 +339,12 @@ void disks_forget_unused(struct disks *disks, const struct disk_port *port, uint
 	note("forget unused %u:%llu; ", port->host, (unsigned long long)lun);
 }
 
+int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
+{
+	note("open %u; ", (unsigned int)device);
+	return the_rig->disks[device - 1].opens;
+}
+
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed)
 {
 	note("%s %u; ", claimed ? "claim" : "unclaim", port->host);
@@ -415,6 +421,13 @@ bool dm_maps_may_write(const char *root, dev_t device)
 bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 {
 	return the_rig->disks[device - 1].held;
+}
+
+int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)
+{
+	if (dm_maps_device_held(maps, device))
+		return fault_set(fault, -EBUSY, "mounted");
+	return dm_maps_use_device(maps, device) ? 0 : -ENOENT;
 }
 
 bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device)

@@ -24,6 +24,7 @@ struct rig_disk {
 	bool there;
 	bool in_use; /* what dm_maps_use_device() says */
 	bool held;   /* by somebody else: it gets into no table */
+	int opens;   /* what disks_check_free() says */
 	bool writes; /* what dm_maps_may_write() says */
 	struct disk disk;
 };

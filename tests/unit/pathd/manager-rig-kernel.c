@@ -424,6 +424,22 @@ static void unit_expect(struct plane *plane, const char *identity, bool expected
 		 expected ? identity : "");
 }
 
+static int check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
+		       struct fault *fault)
+{
+	struct rig_kernel *kernel = &the_rig->kernel;
+
+	if (kernel->disks_unknown > 0) {
+		kernel->disks_unknown--;
+		return fault_set(fault, -EAGAIN, "it is not known yet");
+	}
+	if (session_id != kernel->held_session || (lun && *lun != (uint64_t)kernel->held_lun << 48))
+		return 0;
+	if (kernel->held_for > 0 && --kernel->held_for == 0)
+		kernel->held_session = 0;
+	return fault_set(fault, -EBUSY, "sdb is mounted at /mnt");
+}
+
 void rig_make_kernel_plane(struct rig *rig)
 {
 	the_rig = rig;
@@ -453,6 +469,7 @@ void rig_make_kernel_plane(struct rig *rig)
 	rig->ops.map_ready_ms = 4000;
 	rig->ops.map_remove = kernel_map_remove;
 	rig->ops.map_look = map_look;
+	rig->ops.check_disks = check_disks;
 	rig->ops.map_expect = map_expect;
 	rig->ops.unit_expect = unit_expect;
 	rig->ops.map_found = map_found;

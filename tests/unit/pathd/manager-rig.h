@@ -135,6 +135,10 @@ struct rig_kernel {
 	unsigned int looks; /* how often it was asked */
 	bool looks_hang;    /* and does not answer */
 	unsigned int users_go_after; /* so many looks; 0: they stay */
+	uint32_t held_session; /* somebody uses a disk of it as it is; 0: of none; */
+	unsigned int held_lun; /* this one, */
+	unsigned int held_for; /* so many looks; 0: he stays */
+	unsigned int disks_unknown; /* so many looks at disks tell nothing */
 	unsigned int expected_maps;
 	uint32_t expected_timeout_ms;
 	char expected_unit[128]; /* as said last; "": none, or not after all */

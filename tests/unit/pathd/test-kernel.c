@@ -649,6 +649,29 @@ static void a_logout_for_good_waits_for_the_maps(void **state)
 	rig_heard(&rig, "unclaim 101; table 1: A; ");
 }
 
+static void a_disk_is_opened_only_where_nothing_else_tells_its_user(void **state)
+{
+	const uint64_t lun = 5, other = 6;
+	struct fault fault = { 0 };
+
+	rig_disk(&rig, 2, 1, other, SECTORS);
+	rig.log[0] = '\0';
+	rig.disks[0].in_use = true;
+	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, &lun, 1, &fault), 0);
+	rig_heard(&rig, "");
+	rig.disks[0].in_use = false;
+	rig.disks[0].opens = -EAGAIN;
+	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EAGAIN);
+	rig_heard(&rig, "open 1; open 3; ");
+	rig.disks[2].opens = -EBUSY;
+	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
+	assert_non_null(strstr(fault.text, "is held by a program"));
+	rig.disks[0].held = true;
+	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
+	assert_string_equal(fault.text, "mounted");
+	assert_int_equal(plane_kernel.check_disks(rig.plane, 2, NULL, 1, &fault), 0);
+}
+
 static void a_logout_does_not_wait_for_ever(void **state)
 {
 	rig.disks[0].in_use = true;
@@ -1213,6 +1236,7 @@ int main(void)
 		MAPPED(a_word_of_one_target_does_not_wait_for_that_of_another),
 		MAPPED(new_luns_go_to_the_session),
 		MAPPED(a_logout_for_good_waits_for_the_maps),
+		MAPPED(a_disk_is_opened_only_where_nothing_else_tells_its_user),
 		MAPPED(a_logout_does_not_wait_for_ever),
 		MAPPED(a_session_that_comes_back_keeps_its_devices),
 		MAPPED(a_session_lost_while_it_leaves_is_not_logged_out),

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "manager-rig-checks.h"
+#include "pathd/cause.h"
 #include "pathd/state/secrets.h"
 
 static int set_up_kernel(void **state)
@@ -545,6 +546,67 @@ static void a_user_of_a_moment_does_not_hinder_a_logout(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 
+static void a_session_whose_disk_is_used_as_it_is_ends_by_force_only(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer answer;
+
+	rig_log_in(rig, NULL);
+	rig->kernel.held_session = 2;
+	rig->kernel.disks_unknown = 12 * RIG_PORTALS; /* longer than users are waited for */
+	log_out_all(rig, &answer, false);
+	assert_int_equal(answer.cause, CAUSE_DISK_IN_USE);
+	assert_string_equal(answer.text, "session 2 stays: sdb is mounted at /mnt");
+	assert_true(has_four_up(rig));
+	log_out_all(rig, &answer, true);
+	assert_int_equal(status_of(rig).sessions, 0);
+}
+
+static void who_has_a_disk_for_a_moment_does_not_hinder_a_logout(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer answer;
+
+	rig_log_in(rig, NULL);
+	rig->kernel.held_session = 2;
+	rig->kernel.held_for = 3;
+	log_out_all(rig, &answer, false);
+	assert_int_equal(answer.code, 0);
+}
+
+static void a_logout_of_all_leaves_the_session_of_a_disk_in_use(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer answer;
+	const struct manager_reply reply = rig_reply(&answer);
+
+	rig_log_in(rig, NULL);
+	rig->kernel.held_session = 2;
+	assert_int_equal(manager_logout(rig->manager, &(struct manager_which){ .all = true }, false, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(answer.failed_parts, 1);
+	assert_int_equal(status_of(rig).sessions, 1);
+	assert_int_equal(rig->sessions[2].forgets, 0);
+}
+
+static void a_path_whose_disk_another_has_is_none_that_a_map_keeps(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer answer;
+
+	rig->portals_listed = 2;
+	rig_log_in(rig, NULL);
+	rig->kernel.users = 1;
+	rig->kernel.held_session = 2;
+	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ .code = -EBUSY });
+	const struct manager_which first = { .has_session = true, .session_id = 1 };
+	const struct manager_reply reply = rig_reply(&answer);
+
+	assert_int_equal(manager_logout(rig->manager, &first, false, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(answer.cause, CAUSE_LAST_SESSION);
+}
+
 static void the_manager_closes_while_a_logout_waits(void **state)
 {
 	const struct manager_which which = { .target = RIG_TARGET };
@@ -643,6 +705,19 @@ static void a_second_user_stands_in_the_status_until_he_goes(void **state)
 	told[0] = '\0';
 	manager_visit_refusals(rig->manager, 9, note_reason, told);
 	assert_string_equal(told, "");
+}
+
+static void a_second_user_who_is_allowed_still_costs_a_path(void **state)
+{
+	const struct fault busy = { .code = -EBUSY, .text = "sdb is mounted at /mnt" };
+	struct rig *rig = *state;
+	char told[160] = "";
+
+	rig->config->map.allow_second_user = true;
+	rig_log_in(rig, NULL);
+	rig->events->map_shared(rig->manager, rig_map(rig, NULL)->id, &busy);
+	manager_visit_refusals(rig->manager, 9, note_reason, told);
+	assert_string_equal(told, "it cannot fail over to one of its paths: sdb is mounted at /mnt");
 }
 
 static void find_multipathd(bool beside_multipathd, struct fault found[MANAGER_NEIGHBOURS])
@@ -1081,11 +1156,16 @@ int main(void)
 		KERNEL_ROW(the_last_path_stays_until_it_is_known_who_uses_the_map),
 		KERNEL_ROW(the_last_path_is_failed_by_force_only),
 		KERNEL_ROW(a_user_of_a_moment_does_not_hinder_a_logout),
+		KERNEL_ROW(a_session_whose_disk_is_used_as_it_is_ends_by_force_only),
+		KERNEL_ROW(who_has_a_disk_for_a_moment_does_not_hinder_a_logout),
+		KERNEL_ROW(a_logout_of_all_leaves_the_session_of_a_disk_in_use),
+		KERNEL_ROW(a_path_whose_disk_another_has_is_none_that_a_map_keeps),
 		KERNEL_ROW(the_manager_closes_while_a_logout_waits),
 		KERNEL_ROW(a_removed_map_comes_back_with_a_rescan),
 		KERNEL_ROW(trouble_with_a_map_is_told_once),
 		KERNEL_ROW(a_map_that_the_plane_refuses_is_no_good_one),
 		KERNEL_ROW(a_second_user_stands_in_the_status_until_he_goes),
+		KERNEL_ROW(a_second_user_who_is_allowed_still_costs_a_path),
 		KERNEL_ROW(views_tell_devices),
 		KERNEL_ROW(attentions_that_the_kernel_met_are_followed),
 		KERNEL_ROW(new_units_are_found_through_any_lun),

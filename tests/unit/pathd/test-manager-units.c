@@ -646,6 +646,26 @@ static void a_unit_in_use_is_not_detached(void **state)
 	assert_int_equal(count_maps(rig), UNITS - 1);
 }
 
+static void a_unit_whose_disk_is_used_as_it_is_is_not_detached(void **state)
+{
+	const struct manager_unit lun_2 = { .target = RIG_TARGET, .lun = 2 };
+	struct rig *rig = *state;
+	struct rig_answer answer;
+
+	rig_log_in(rig, NULL);
+	rig->kernel.held_session = 2;
+	rig->kernel.held_lun = 1;
+	rig->kernel.disks_unknown = 3 * RIG_PORTALS;
+	answer = detach(rig, &lun_1, 100);
+	assert_int_equal(answer.code, -EBUSY);
+	assert_non_null(strstr(answer.text, " stays: sdb is mounted at /mnt"));
+	assert_int_equal(count_maps(rig), UNITS);
+	assert_int_equal(detach(rig, &lun_2, 60000).code, 0);
+	rig->kernel.held_for = 3;
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
+	assert_int_equal(disks(rig), 1 << 0);
+}
+
 static int on_user_gone(sd_event_source *source, uint64_t usec, void *owner)
 {
 	((struct rig *)owner)->kernel.map_in_use = false;
@@ -1077,6 +1097,7 @@ int main(void)
 		UNITS_ROW(a_mistyped_target_has_no_unit_to_detach),
 		DISKS_ROW(after_a_logout_a_map_is_not_called_detached),
 		DISKS_ROW(a_unit_in_use_is_not_detached),
+		DISKS_ROW(a_unit_whose_disk_is_used_as_it_is_is_not_detached),
 		DISKS_ROW(who_gives_more_time_has_users_waited_for_longer),
 		UNITS_ROW(a_unit_without_a_path_is_detached_in_time),
 		DISKS_ROW(a_map_of_before_is_asked_whether_it_can_end),

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Who uses the disks of a session otherwise than through our maps, and would lose them with it. */
+#include "kernel.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+
+static int check_disk(struct plane *plane, const struct kernel_session *session, uint64_t lun,
+		      uint64_t since_ms, struct fault *fault)
+{
+	struct disk disk;
+	int code;
+
+	if (!disks_find(plane->disks, &session->port, lun, &disk) || disk.device == 0)
+		return 0;
+	code = dm_maps_check_device(plane->kernel_maps, disk.device, since_ms, fault);
+	if (code != -ENOENT)
+		return code;
+	code = disks_check_free(plane->disks, disk.device, since_ms);
+	if (code == -EBUSY)
+		fault_set(fault, code, "%s is held by a program, or mounted in another mount namespace", disk.name);
+	else if (code < 0)
+		fault_set(fault, code, "it is not known yet whether somebody uses %s", disk.name);
+	return code;
+}
+
+int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,
+		       struct fault *fault)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	cleanup(freep) uint64_t *luns = NULL;
+	size_t count;
+	int result = 0;
+
+	if (!session || !session->has_port)
+		return 0;
+	if (lun)
+		return check_disk(plane, session, *lun, since_ms, fault);
+	count = disks_luns(plane->disks, &session->port, NULL, 0);
+	luns = calloc(count + 1, sizeof(*luns));
+	if (!luns)
+		return fault_set(fault, -EAGAIN, "no memory to look who uses the disks");
+	disks_luns(plane->disks, &session->port, luns, count);
+	/* On after one that is not known: all are asked at once. */
+	for (size_t i = 0; i < count && result != -EBUSY; i++)
+		result = check_disk(plane, session, luns[i], since_ms, fault) ?: result;
+	return result;
+}

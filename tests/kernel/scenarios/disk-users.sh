@@ -1,0 +1,89 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Who uses a disk as it is, and not the map, loses it to no logout and no detach that is not forced: LVM, a mount
+# in a container, a map of before the daemon's start.
+kernel_memory=640
+. "$(dirname "$0")/../lib.sh" "$@"
+needs vgchange unshare
+says() { ctl status >"$work/status.log"; grep -q "$1" "$work/status.log"; } # PATTERN
+sessions() { kernel_sessions | wc -w; }
+session_at() { ctl session list --json | jq ".sessions[] | select(.portal == \"10.0.$1.2:3260\") | .id"; } # K
+reads() { dd if="$1" of=/dev/null bs=4k count=1 iflag=direct; } # DEVICE
+
+network 2
+start_udev
+load_modules ext4
+lio_disk one 64
+lio_target "$iqn" 2 one
+start_pathd
+check "log in" log_in 2
+check "a map" wait_map 2 60 || exit
+disk=$(disks_of 1)
+check "a volume on it" eval 'vgcreate group "/dev/mapper/$map" && lvcreate -y -L 16M -n files group'
+settle
+check "its group ends" vgchange -an group
+
+# ---- LVM on a disk ----
+
+kill_pathd
+settle
+check "the map is taken away" dmsetup remove --retry "$map"
+check "LVM gets a disk" vgchange -ay group --devices "/dev/$disk"
+start_pathd
+user="$disk is used by dm-[0-9]* .group-files., which .vgchange -an --devices /dev/$disk. ends"
+check "status names it, and the way out" wait_until 60 says "is not made: $user"
+refused "no detach" "$map stays: $user" 1 ctl unit detach "$iqn" 0 --within 2s
+refused "no logout" "session $(session_at 1) stays: $user" 1 ctl logout "$iqn"
+equals "not of the other session either" "$(sessions)" 2
+refused "a logout of all leaves that session" "stays: $user" 1 ctl logout --all
+check "and ends the other" wait_until 30 eval '[ "$(disks_of)" = "$disk" ]'
+check "the volume has its disk" reads /dev/group/files
+check "log in again" ctl login "$iqn"
+check "two disks" wait_until 30 eval '[ -n "$(disks_of 2)" ]'
+settle
+check "the way out works" vgchange -an --devices "/dev/$disk"
+check "the map is made" wait_map 2 60 || exit
+
+# ---- and below a map, which the kernel allows ----
+
+settle
+vgchange -an group >/dev/null
+check "a volume on a disk of the map" dmsetup create volume --table "0 2048 linear /dev/$disk 0"
+refused "no logout, though the map has another path" "$disk is used by dm-[0-9]* .volume." 1 \
+	ctl logout --session "$(session_at 1)"
+check "status says that the unit has two users" wait_until 90 says "another user.*$disk is used by"
+check "the volume ends" dmsetup remove --retry volume
+check "status has no problem" wait_until 30 says "^pathd .*  ok"
+
+# ---- a map of before, to which no path leads ----
+
+check "a file system on the map" mkfs.ext4 -qF "/dev/mapper/$map"
+settle
+exec 7<"/dev/mapper/$map"
+kill_pathd
+fault refuse on 1
+fault refuse on 2
+start_pathd 7<&-
+refused "who has it open keeps its sessions" "is used by dm-[0-9]* .$map." 1 ctl logout "$iqn"
+fault refuse off 1
+fault refuse off 2
+check "and has it again" wait_until 120 says "^pathd .*  ok"
+exec 7<&-
+
+# ---- a mount that only the kernel knows of ----
+
+settle
+check "the map is removed" ctl map remove "$map"
+mkdir "$work/raw"
+spawn container.log unshare --mount sh -c 'mount "$1" "$2" && touch "$3" && exec sleep 900' - "/dev/$disk" "$work/raw" "$work/mounted"
+container=$spawned
+check "a container mounts a disk" wait_until 30 test -e "$work/mounted"
+refused "no logout" "$disk is held by a program, or mounted in another mount namespace" 1 ctl logout "$iqn"
+refused "no detach" "$disk is held by a program" 1 ctl unit detach "$iqn" 0 --within 2s
+check "it has its disk" reads "/dev/$disk"
+check "by force it is detached" ctl unit detach "$iqn" 0 --force --within 120s
+equals "and has lost it" "$(disks_of)" ""
+kill "$container"
+wait "$container"
+check "log out" ctl logout "$iqn"
+check "the sessions end" wait_until 30 eval '[ "$(sessions)" = 0 ]'
