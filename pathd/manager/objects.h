@@ -113,7 +113,7 @@ struct manager {
 	struct known_writer *known_writer; /* NULL: their file is not being written */
 	struct list unit_records;
 	struct hash unit_records_by_lun;
-	uint64_t attaches; /* of units, since the start; flushes count, too, as they ask who answered */
+	uint64_t inquiries; /* who a unit is, of attaches and flushes: the number of the last one */
 	struct list unit_attaches; /* commands that bring a unit, */
 	struct list unit_detaches; /* or end one */
 	struct list ended_units;

@@ -64,9 +64,9 @@ void doubt_begin(struct nexus *heard, uint64_t doubts)
 	manager_settle_soon(manager);
 }
 
-void path_trust(struct path *path, uint64_t doubts, uint64_t attaches)
+void path_trust(struct path *path, uint64_t doubts, uint64_t inquiries)
 {
-	path->attaches = attaches;
+	path->inquiries = inquiries;
 	if (path->doubts == doubts)
 		return;
 	path->doubts = doubts;

@@ -146,8 +146,8 @@ void nexus_settle(struct nexus *nexus);
 /* doubt.c */
 /** The plane sends nothing more to the units of this session's target. */
 void doubt_begin(struct nexus *nexus, uint64_t doubts);
-/** Its unit said that it is the same after all doubts up to this one, and so many attaches had begun. */
-void path_trust(struct path *path, uint64_t doubts, uint64_t attaches);
+/** Its unit said that it is the same after all doubts up to this one, and so many inquiries had begun. */
+void path_trust(struct path *path, uint64_t doubts, uint64_t inquiries);
 /** At the end of a turn: ask all units who they are. */
 void doubts_ask(struct manager *manager);
 /**

@@ -146,7 +146,7 @@ struct path {
 	uint32_t id;
 	uint32_t admission; /* see struct plane_path */
 	uint64_t doubts;    /* likewise */
-	uint64_t attaches;  /* of units, begun before its unit was last asked who it is */
+	uint64_t inquiries; /* of the manager's, up to this one its unit has answered who it is */
 	bool registered;    /* its map's reservation lets it carry I/O; false in maps without one */
 	uint32_t reserved_nexus; /* that its map's reservation knows; 0: none */
 	uint64_t lun;

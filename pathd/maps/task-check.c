@@ -107,7 +107,7 @@ static void send_questions(struct task *task)
 	struct questions *questions = task->questions;
 
 	task->doubts = task->nexus->doubts;
-	task->attaches = task->manager->attaches;
+	task->inquiries = task->manager->inquiries;
 	questions->page_83.asked = false;
 	questions->page_80.asked = false;
 	prepare(task, &questions->ready, NULL, 0);
@@ -241,7 +241,7 @@ static void conclude(struct task *task, const struct dsm_rule *rule)
 	} else if (task->doubts != task->nexus->doubts && ++task->rounds < ROUNDS_MAX) {
 		await_turn(task);
 	} else {
-		path_trust(task->path, task->doubts, task->attaches);
+		path_trust(task->path, task->doubts, task->inquiries);
 		end_check(task, rule, false);
 	}
 }
@@ -343,7 +343,7 @@ static void on_all_answered(struct task *task)
 		}
 		/* I/O waits for who it is, not for its disk. */
 		if (is_still(task))
-			path_trust(task->path, task->doubts, task->attaches);
+			path_trust(task->path, task->doubts, task->inquiries);
 		send_read(task);
 		return;
 	}
@@ -374,7 +374,7 @@ void task_check(struct path *path)
 	if (path->check || path->nexus->number == 0)
 		return;
 	if (path->left_alone) { /* a disk of the host: nobody wakes it */
-		path_trust(path, path->nexus->doubts, path->nexus->manager->attaches);
+		path_trust(path, path->nexus->doubts, path->nexus->manager->inquiries);
 		path_on_check(path, path->nexus->number, NULL, false);
 		return;
 	}

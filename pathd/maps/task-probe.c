@@ -22,7 +22,7 @@ static void end_probe(struct task *task, const struct fault *fault)
 
 	path->probe = NULL;
 	if (!fault)
-		path_trust(path, task->doubts, task->attaches);
+		path_trust(path, task->doubts, task->inquiries);
 	nexus->probes_running--;
 	task_orphan(task); /* some that were sent ahead may still be out */
 	path_on_probe(path, number, &unit, events, fault);

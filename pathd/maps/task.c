@@ -54,7 +54,7 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	task->nexus = nexus;
 	task->number = nexus->number;
 	task->doubts = nexus->doubts;
-	task->attaches = nexus->manager->attaches;
+	task->inquiries = nexus->manager->inquiries;
 	task->command.session_id = nexus->id;
 	task->command.done = on_done;
 	task->command.owner = task;

@@ -63,7 +63,7 @@ struct task {
 	void *owner;         /* of all others: what they are for */
 	uint32_t number; /* of the nexus when it was sent */
 	uint64_t doubts; /* of a probe and a check: known of before the unit was asked who it is */
-	uint64_t attaches; /* likewise: begun before */
+	uint64_t inquiries; /* likewise: begun before */
 	sd_event_source *timer;  /* made when first needed */
 	struct dsm_attempts attempts;
 	unsigned int rounds;         /* of a check: how often a doubt came meanwhile */

@@ -95,7 +95,7 @@ void unit_attach_cancel(struct manager *manager, const struct unit_places *place
 /* A path of before may lead to another unit by now, and nobody has met it yet. */
 static bool has_said_who(const struct unit_attach *attach, struct path *path)
 {
-	if (path->attaches >= attach->number)
+	if (path->inquiries >= attach->number)
 		return true;
 	path_ask(path);
 	return false;
@@ -370,7 +370,7 @@ int manager_unit_attach(struct manager *manager, const struct manager_unit *unit
 	}
 	list_append(&manager->unit_attaches, &attach->node);
 	attach->manager = manager;
-	attach->number = ++manager->attaches;
+	attach->number = ++manager->inquiries;
 	attach->paths_wanted = paths;
 	attach->begun_ms = manager_now_ms(manager);
 	attach->deadline_ms = attach->begun_ms + within_ms;

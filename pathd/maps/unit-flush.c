@@ -48,7 +48,7 @@ static bool is_unknown_command(const struct scsi_sense *sense)
 /* Another unit may have got the LUN, and have answered: a target need not say so. */
 static void ask_who(struct unit_flush *flush)
 {
-	flush->question = ++flush->manager->attaches;
+	flush->question = ++flush->manager->inquiries;
 	flush->answer_ms = MAX_OF(flush->answer_ms, manager_now_ms(flush->manager) + TRY_MS);
 	unit_flush_try(flush);
 }
@@ -126,7 +126,7 @@ void unit_flush_try(struct unit_flush *flush)
 	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id) : NULL;
 	struct path *asked = map && flush->question != 0 ? map_path(map, flush->path_id) : NULL;
 
-	if (asked && asked->attaches >= flush->question) {
+	if (asked && asked->inquiries >= flush->question) {
 		succeed(flush);
 		return;
 	}

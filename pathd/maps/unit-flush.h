@@ -15,7 +15,7 @@ struct unit_flush {
 	struct task *task;    /* SYNCHRONIZE CACHE runs; or NULL */
 	uint32_t path_id;     /* of the last try; 0: there was none */
 	uint64_t answer_ms;   /* until then that is waited for */
-	uint64_t question;    /* it was answered, and the path is asked by whom: see path->attaches; or 0 */
+	uint64_t question;    /* it was answered, and the path is asked by whom: see path->inquiries; or 0 */
 	char unflushed[160];  /* why not, in words; "": nothing is left to flush */
 };
 
