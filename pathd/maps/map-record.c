@@ -102,6 +102,10 @@ static bool is_wwid(const char *wwid, const char *text)
 
 bool map_record_is_called(const struct map_record *record, const char *name)
 {
+	static const char folder[] = "/dev/mapper/";
+
+	if (strncmp(name, folder, strlen(folder)) == 0)
+		return strcmp(record->stored.name, name + strlen(folder)) == 0;
 	return strcmp(record->stored.name, name) == 0 || is_wwid(record->stored.wwid, name) ||
 	       (*name && strcmp(record->stored.alias, name) == 0);
 }

@@ -43,14 +43,6 @@ static enum status give_within(struct context *context, const struct arguments *
 	return STATUS_DONE;
 }
 
-/* A script has kept what attach printed. */
-static const char *without_folder(const char *word)
-{
-	static const char folder[] = "/dev/mapper/";
-
-	return strncmp(word, folder, strlen(folder)) == 0 ? word + strlen(folder) : word;
-}
-
 /* @name: the parameter for a word alone; else they are a target and a LUN. */
 static enum status give_unit(struct context *context, const struct arguments *arguments,
 			     const char *name, struct json_object *parameters)
@@ -58,7 +50,7 @@ static enum status give_unit(struct context *context, const struct arguments *ar
 	long long lun;
 
 	if (arguments->word_count == 1) {
-		give_text(parameters, name, without_folder(arguments_word(arguments, 0)));
+		give_text(parameters, name, arguments_word(arguments, 0));
 		return STATUS_DONE;
 	}
 	if (number_parse(context, "LUN", arguments_word(arguments, 1), 0, LUN_MAX, &lun) != STATUS_DONE)

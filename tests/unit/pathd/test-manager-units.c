@@ -629,6 +629,20 @@ static void after_a_logout_a_map_is_not_called_detached(void **state)
 	assert_int_equal(manager_unit_detach(rig->manager, &by_name, false, 100, &reply, NULL), -ENOTCONN);
 }
 
+static void a_map_is_known_by_its_node(void **state)
+{
+	struct rig *rig = *state;
+	char node[PLANE_NAME_MAX + 16];
+	uint32_t map_id;
+
+	rig_log_in(rig, &only_wanted);
+	snprintf(node, sizeof(node), "/dev/mapper/%.100s", attach(rig, &lun_1, 4, 60000).last_object);
+	assert_int_equal(manager_find_map(rig->manager, node, &map_id, NULL), 0);
+	assert_int_equal(manager_find_map(rig->manager, "/dev/mapper/", &map_id, NULL), -ENOENT);
+	assert_int_equal(detach(rig, &(struct manager_unit){ .map = node }, 60000).code, 0);
+	assert_int_equal(count_maps(rig), 0);
+}
+
 static void a_unit_in_use_is_not_detached(void **state)
 {
 	struct rig *rig = *state;
@@ -1096,6 +1110,7 @@ int main(void)
 		DISKS_ROW(what_does_not_come_in_time_goes_again),
 		UNITS_ROW(a_mistyped_target_has_no_unit_to_detach),
 		DISKS_ROW(after_a_logout_a_map_is_not_called_detached),
+		DISKS_ROW(a_map_is_known_by_its_node),
 		DISKS_ROW(a_unit_in_use_is_not_detached),
 		DISKS_ROW(a_unit_whose_disk_is_used_as_it_is_is_not_detached),
 		DISKS_ROW(who_gives_more_time_has_users_waited_for_longer),

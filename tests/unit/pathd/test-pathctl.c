@@ -190,7 +190,6 @@ static const struct call_row call_rows[] = {
 	  CALL("AttachUnit", "\"target\":\"iqn.a\",\"lun\":7,\"paths\":2,\"within_ms\":10000") },
 	{ "unit attach 3600 --within 500ms", CALL("AttachUnit", "\"identity\":\"3600\",\"within_ms\":500") },
 	{ "unit detach data --force", CALL("DetachUnit", "\"map\":\"data\",\"force\":true") },
-	{ "unit detach /dev/mapper/data", CALL("DetachUnit", "\"map\":\"data\"") },
 	{ "unit detach iqn.a 0 --within 2m",
 	  CALL("DetachUnit", "\"target\":\"iqn.a\",\"lun\":0,\"within_ms\":120000") },
 	{ "path list data --session 2", CALL("ListPaths", "\"session\":2,\"map\":\"data\"") },
