@@ -511,8 +511,8 @@ struct plane_ops {
 			   uint32_t key, struct fault *fault);
 	void (*adoption_end)(struct plane *plane);
 	/**
-	 * Right after found(), once for each map that the manager has known: what a map of this
-	 * WWID that was there before does without a usable path, until it is published.
+	 * Right after found() for each map that the manager has known, and when it changes: what a map of
+	 * this WWID that was there before does without a usable path, until it is published.
 	 */
 	void (*map_expect)(struct plane *plane, const char *identity, enum plane_no_path no_path,
 			   uint32_t no_path_timeout_ms);

@@ -241,25 +241,12 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* Their units are not known yet, so what [device] sections say of them does not count. */
-static void expect_maps(struct manager *manager)
-{
-	const struct config_map *config = &manager->setup.config->map;
-	const struct map_record *record;
-
-	list_for_each(record, &manager->map_records, node) {
-		const struct map_no_path no_path = no_path_of(manager, config, record);
-
-		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid,
-						     no_path.action, no_path.timeout_ms);
-	}
-}
-
 void adoption_begin(struct manager *manager)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	struct adoption *adoption = &manager->adoption;
 	struct findings findings = { 0 };
+	const struct map_record *record;
 
 	if (!ops->found)
 		return;
@@ -267,8 +254,8 @@ void adoption_begin(struct manager *manager)
 	if (timer_new(manager->setup.event, on_timer, manager, &adoption->timer, NULL) == 0)
 		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MS);
 	ops->found(manager->plane, note_found, &findings);
-	if (ops->map_expect)
-		expect_maps(manager);
+	list_for_each(record, &manager->map_records, node)
+		no_path_expect(manager, record);
 	for (size_t i = 0; i < findings.count; i++)
 		adopt(manager, &findings.all[i]);
 	free(findings.all);

@@ -9,6 +9,7 @@
 #include "manager/removed.h"
 #include "maps.h"
 #include "port-switch.h"
+#include "units.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 
@@ -102,6 +103,7 @@ static void apply(struct map_change *change)
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", record->stored.name, NULL,
 					     NULL },
 		    "%s", change->what);
+	no_path_expect(change->manager, record);
 	if (!map)
 		return;
 	map->renamed |= renamed;
@@ -188,20 +190,19 @@ static int submit(struct map_change **change, const struct manager_reply *reply,
 }
 
 /* All settings are written at once: a second change beside the first would undo it. */
-static int change_new(struct map *map, const char *what, struct map_change **out,
-		      struct fault *fault)
+static int change_new(struct manager *manager, struct map_record *record, const char *what,
+		      struct map_change **out, struct fault *fault)
 {
 	struct map_change *change;
 
-	if (map->record->changing)
-		return fault_set(fault, -EALREADY, "map %s is being changed",
-				 map->record->stored.name);
+	if (record->changing)
+		return fault_set(fault, -EALREADY, "map %s is being changed", record->stored.name);
 	change = calloc(1, sizeof(*change));
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
-	change->manager = map->manager;
-	change->record = map->record;
-	change->stored = map->record->stored;
+	change->manager = manager;
+	change->record = record;
+	change->stored = record->stored;
 	change->what = what;
 	*out = change;
 	return 0;
@@ -227,7 +228,7 @@ int map_rename(struct map *map, const char *name, const struct manager_reply *re
 
 	if (code < 0)
 		return code;
-	code = change_new(map, "renamed", &change, fault);
+	code = change_new(map->manager, map->record, "renamed", &change, fault);
 	if (code < 0)
 		return code;
 	snprintf(change->stored.name, sizeof(change->stored.name), "%s", name);
@@ -266,7 +267,7 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 		code = check_name(found, alias, fault);
 	if (code < 0)
 		return code;
-	code = change_new(found, "alias changed", &change, fault);
+	code = change_new(manager, found->record, "alias changed", &change, fault);
 	if (!change)
 		return code;
 	snprintf(change->stored.alias, sizeof(change->stored.alias), "%s", alias ? alias : "");
@@ -467,7 +468,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		fault->cause = CAUSE_BAD_POLICY;
 	if (code < 0)
 		return code;
-	code = change_new(found, "policy changed", &change, fault);
+	code = change_new(manager, found->record, "policy changed", &change, fault);
 	if (code < 0)
 		return code;
 	if (policy) {
@@ -489,7 +490,7 @@ int manager_policy_reset(struct manager *manager, const char *map,
 		return -ENOENT;
 	if (map_record_may_set(found->record, STORE_MAP_POLICY, "policy", fault) < 0)
 		return -EPERM;
-	code = change_new(found, "policy back to the default", &change, fault);
+	code = change_new(manager, found->record, "policy back to the default", &change, fault);
 	if (code < 0)
 		return code;
 	change->stored.specified &= ~(unsigned int)STORE_MAP_POLICY;
@@ -498,22 +499,45 @@ int manager_policy_reset(struct manager *manager, const char *map,
 	return submit(&change, reply, fault);
 }
 
-/* Programs say so before they take a map away; whoever gets the unit next must not find it so. */
-static int set_queueing(struct map *map, bool on, const struct manager_reply *reply, struct fault *fault)
+/*
+ * Programs say so before they take a map away; whoever gets the unit next must not find it so. Of a map of
+ * before nobody tells when it is taken away: there it lasts until a path leads to the unit.
+ */
+static int set_queueing(struct manager *manager, struct map_record *record, bool on,
+			const struct manager_reply *reply, struct fault *fault)
 {
-	const char *name = map->record->stored.name;
+	const char *name = record->stored.name;
+	const bool awaited = unit_map_is_awaited(manager, record->stored.wwid);
 	struct command *command;
 
-	if (map->no_queueing == !on)
-		return command_unneeded(map->manager, reply, name, "the map is so already", fault);
-	if (command_new(map->manager, reply, &command, fault) < 0)
+	if (!awaited && record->map->no_queueing == !on)
+		return command_unneeded(manager, reply, name, "the map is so already", fault);
+	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
-	map->no_queueing = !on;
-	events_emit(map->manager->events, &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
+	events_emit(manager->events, &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
 		    "queueing is %s by command", on ? "restored" : "disabled");
-	map_touch(map);
+	if (!awaited) {
+		record->map->no_queueing = !on;
+		map_touch(record->map);
+	} else if (on) {
+		no_path_expect(manager, record);
+	} else {
+		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid, PLANE_NO_PATH_FAIL, 0);
+	}
 	command_release(command);
 	return 0;
+}
+
+/* Also of one that was there before the daemon, and to which no path has led since: its users wait in it. */
+static struct map_record *find_record(struct manager *manager, const char *name, struct fault *fault)
+{
+	struct map_record *record = map_record_called(manager, name);
+	struct map *map;
+
+	if (record && unit_map_is_awaited(manager, record->stored.wwid))
+		return record;
+	map = find(manager, name, fault);
+	return map ? map->record : NULL;
 }
 
 int manager_map_set(struct manager *manager, const char *map,
@@ -521,29 +545,29 @@ int manager_map_set(struct manager *manager, const char *map,
 		    struct fault *fault)
 {
 	cleanup(free_changep) struct map_change *change = NULL;
-	struct map *found = find(manager, map, fault);
+	struct map_record *record = find_record(manager, map, fault);
 	const uint32_t most_ms = 86400000;
 	int code;
 
-	if (!found)
+	if (!record)
 		return -ENOENT;
 	if (options->queueing)
-		return set_queueing(found, *options->queueing, reply, fault);
+		return set_queueing(manager, record, *options->queueing, reply, fault);
 	if (options->no_path && *options->no_path == PLANE_NO_PATH_TIMEOUT &&
 	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > most_ms))
 		return fault_set(fault, -EINVAL, "no_path_timeout=%u: must be 1 to %u ms",
 				 options->no_path_timeout_ms, most_ms);
 	if ((options->failback &&
-	     map_record_may_set(found->record, STORE_MAP_FAILBACK, "failback", fault) < 0) ||
+	     map_record_may_set(record, STORE_MAP_FAILBACK, "failback", fault) < 0) ||
 	    ((options->no_path || options->no_path_auto) &&
-	     map_record_may_set(found->record, STORE_MAP_NO_PATH, "no-path", fault) < 0))
+	     map_record_may_set(record, STORE_MAP_NO_PATH, "no-path", fault) < 0))
 		return -EPERM;
-	code = change_new(found, "settings changed", &change, fault);
+	code = change_new(manager, record, "settings changed", &change, fault);
 	if (code < 0)
 		return code;
-	if (found->no_queueing && (options->no_path || options->no_path_auto)) {
-		found->no_queueing = false;
-		map_touch(found);
+	if (record->map && record->map->no_queueing && (options->no_path || options->no_path_auto)) {
+		record->map->no_queueing = false;
+		map_touch(record->map);
 	}
 	if (options->failback) {
 		change->stored.specified |= STORE_MAP_FAILBACK;

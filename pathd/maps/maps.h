@@ -45,6 +45,8 @@ uint64_t no_path_until_us(const struct map *map);
  * that said otherwise may be missing by mistake.
  */
 void no_path_spare(struct map *map);
+/** Tell the plane, for a map that was there before the daemon and is not published. */
+void no_path_expect(struct manager *manager, const struct map_record *record);
 
 /* unit-record.c */
 int unit_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);

@@ -27,6 +27,16 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 	return no_path;
 }
 
+/* Its unit is not known yet, so what [device] sections say of it does not count. */
+void no_path_expect(struct manager *manager, const struct map_record *record)
+{
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct map_no_path no_path = no_path_of(manager, &manager->setup.config->map, record);
+
+	if (ops->map_expect && !(record->map && record->map->published))
+		ops->map_expect(manager->plane, record->stored.wwid, no_path.action, no_path.timeout_ms);
+}
+
 void no_path_spare(struct map *map)
 {
 	const struct map_no_path now = no_path_of(map->manager, map->config, map->record);

@@ -127,12 +127,10 @@ int action_set_queueing(const char *socket, const struct multipath_view *view, c
 			bool on, struct fault *fault)
 {
 	const struct multipath_map *found = multipath_find_map(view, map);
-	struct json_object *parameters;
+	struct json_object *parameters = json_object_new_object();
 
-	if (!found)
-		return no_map(map, fault);
-	parameters = json_object_new_object();
-	give_text(parameters, "map", text_of(found->map, "name"));
+	/* A map of before the daemon's start is not listed until a path leads to it, and queues all the same. */
+	give_text(parameters, "map", found ? text_of(found->map, "name") : map);
 	json_object_object_add(parameters, "queueing", json_object_new_boolean(on));
 	return ask(socket, "SetMap", parameters, fault);
 }

@@ -65,6 +65,15 @@ fault refuse on 1
 fault refuse on 2
 start_pathd 7<&-
 refused "who has it open keeps its sessions" "is used by dm-[0-9]* .$map." 1 ctl logout "$iqn"
+queues() { dmsetup table "$map" | grep -q queue_if_no_path; }
+check "it queues" queues
+reads "/dev/mapper/$map" >/dev/null 2>&1 &
+reader=$!
+multipathd() { "$scenario_build/tools/multipathd" "$@"; }
+spawn multipathd.log "$scenario_build/tools/multipathd" -d -s 7<&-
+check "the front end runs" wait_until 20 multipathd show daemon
+equals "a driver ends that" "$(multipathd disablequeueing map "$map")" ok
+check "what waited fails" wait_until 30 eval '! kill -0 $reader' || exit
 fault refuse off 1
 fault refuse off 2
 check "and has it again" wait_until 120 says "^pathd .*  ok"
