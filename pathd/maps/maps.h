@@ -95,8 +95,8 @@ void units_forget_deleted(const struct nexus *nexus);
 void unit_execute(struct manager *manager, struct plane_command *command);
 /** Has the kernel any disk of it, or need none be there to ask for a list of LUNs? */
 bool units_can_be_listed(const struct nexus *nexus);
-/** The disk of a LUN that has no path ends, unless somebody holds it. False: there is none. */
-bool unit_end_disk(struct nexus *nexus, uint64_t lun);
+/** The disk of a LUN that has no path ends, unless somebody holds it. */
+void unit_end_disk(struct nexus *nexus, uint64_t lun);
 /** Disks that are there though their units were detached: of a daemon that died, or of a scan. */
 void units_end_unwanted(struct nexus *nexus);
 /** Where only wanted units have paths a disk is a wish, so there they end only once: when it first settles. */

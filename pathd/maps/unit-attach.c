@@ -195,8 +195,8 @@ static bool leads_nowhere(const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	return path->nexus->number != 0 && !path->dsm.has_unit && path->dsm.error != 0 && ops->unit_gone &&
-	       ops->unit_gone(manager->plane, path->nexus->id, path->lun);
+	return path->nexus->number != 0 && !path->dsm.has_unit && path->dsm.error != 0 &&
+	       path->dsm.error != ETIMEDOUT && ops->unit_gone && ops->unit_gone(manager->plane, path->nexus->id, path->lun);
 }
 
 static void tell_missing(const struct unit_attach *attach, const struct progress *progress,

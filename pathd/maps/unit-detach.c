@@ -73,7 +73,7 @@ void unit_detaches_free(struct manager *manager)
 }
 
 /* To take it away by itself might let in a node that was fenced. */
-static void tell_key(const struct unit_detach *detach)
+static void tell_key(const struct unit_detach *detach, struct command *command)
 {
 	char text[FAULT_TEXT_MAX];
 
@@ -83,7 +83,7 @@ static void tell_key(const struct unit_detach *detach)
 		 "this node's key %016llx is registered there still: before hosts outside the cluster get the "
 		 "unit, `pathctl unit attach` it, and `pathctl pr leave %s`",
 		 (unsigned long long)detach->key, detach->name);
-	command_part(detach->command, "", text, NULL);
+	command_part(command, "", text, NULL);
 	events_emit(detach->manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "reservation", detach->name, NULL, NULL },
 		    "%s", text);
@@ -144,8 +144,8 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 	}
 	if (ended)
 		remember_unflushed(detach, unflushed[0] && (fault || !detach->command));
-	if (!fault)
-		tell_key(detach);
+	if (ended) /* the next detach knows of no key */
+		tell_key(detach, fault ? NULL : detach->command);
 	command_release(detach->command);
 	free_detach(detach);
 	if (!ended)

@@ -192,14 +192,12 @@ void units_forget_deleted(const struct nexus *nexus)
 			unit_record_drop(nexus->manager, record);
 }
 
-bool unit_end_disk(struct nexus *nexus, uint64_t lun)
+void unit_end_disk(struct nexus *nexus, uint64_t lun)
 {
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
-	if (!list_disks(nexus, &disks) || !has_lun(&disks, lun))
-		return false;
-	nexus->manager->setup.plane_ops->unit_forget_unused(nexus->manager->plane, nexus->id, lun);
-	return true;
+	if (list_disks(nexus, &disks) && has_lun(&disks, lun))
+		nexus->manager->setup.plane_ops->unit_forget_unused(nexus->manager->plane, nexus->id, lun);
 }
 
 void units_end_unwanted(struct nexus *nexus)

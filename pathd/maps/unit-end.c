@@ -91,8 +91,10 @@ static void end_disks_without_path(struct unit_end *end, const struct unit_place
 		const struct store_unit *place = &places->places[i];
 		const uint64_t lun = nexus_lun(nexus, place->lun);
 
-		if (unit_place_is_on(place, nexus) && !unit_place_path(place, nexus) && unit_end_disk(nexus, lun))
-			add_disk(end, nexus, lun);
+		if (!unit_place_is_on(place, nexus) || unit_place_path(place, nexus))
+			continue;
+		unit_end_disk(nexus, lun);
+		add_disk(end, nexus, lun); /* also one whose end a detach before has asked for */
 	}
 }
 

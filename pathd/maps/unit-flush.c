@@ -10,6 +10,7 @@
 #define ASC_INVALID_OPCODE 0x20
 #define ASC_INVALID_FIELD 0x24
 
+/* A unit writes its cache back before it becomes write-protected: SPC-4, Control mode page, SWP. */
 bool unit_has_cache(const struct map *map)
 {
 	return map->unit.limits.write_cache && !map->unit.read_only;

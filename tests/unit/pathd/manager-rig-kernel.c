@@ -291,7 +291,7 @@ static void unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun)
 
 static bool unit_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	return !(the_rig->sessions[session_id].luns & (1U << (lun >> 48)));
+	return !((the_rig->sessions[session_id].luns | the_rig->kernel.ending_luns) & (1U << (lun >> 48)));
 }
 
 static void session_device(struct plane *plane, uint32_t session_id, char name[32])

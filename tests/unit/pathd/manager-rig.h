@@ -121,6 +121,7 @@ struct rig_kernel {
 	size_t found_count;
 	unsigned int adoption_ends;
 	unsigned int unit_forgets;
+	unsigned int ending_luns; /* a bit for each whose disks are listed no more, and have not gone */
 	bool one_vanishes; /* the first that is left at close has gone when it is adopted */
 	bool map_in_use; /* maps are not removed without force */
 	bool removals_hang; /* nothing is told of them, until another turn finds this false */

@@ -589,6 +589,26 @@ static void a_detach_tells_of_the_key_that_is_left(void **state)
 	assert_non_null(strstr(answer.last_detail, key));
 }
 
+static bool is_never_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	return false;
+}
+
+static void so_does_one_whose_disks_end_too_late(void **state)
+{
+	const struct manager_unit unit = { .target = RIG_TARGET, .lun = 0 };
+	struct rig_answer answer;
+	struct manager_reply reply = rig_reply(&answer);
+
+	rig_log_in(reserve->rig, NULL);
+	rig_run(reserve->rig, has_four_paths);
+	reserve->rig->ops.unit_gone = is_never_gone;
+	assert_int_equal(manager_unit_detach(reserve->rig->manager, &unit, false, 100, &reply, NULL), 0);
+	rig_wait(reserve->rig, &answer);
+	assert_int_equal(answer.code, -ETIMEDOUT);
+	assert_true(was_told("is registered there still"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -596,6 +616,7 @@ int main(void)
 		ROW(a_new_map_has_all_paths_that_join),
 		ROW(a_new_map_does_not_wait_for_a_path_that_hangs),
 		ROW(a_detach_tells_of_the_key_that_is_left),
+		ROW(so_does_one_whose_disks_end_too_late),
 		ROW(a_path_that_comes_back_waits_for_its_key),
 		ROW(a_reinstated_path_waits_for_its_key),
 		ROW(a_foreign_unit_is_left_alone),

@@ -643,6 +643,29 @@ static void a_map_is_known_by_its_node(void **state)
 	assert_int_equal(count_maps(rig), 0);
 }
 
+static void a_detach_that_is_asked_again_waits_for_the_disks(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, NULL);
+	rig->kernel.ending_luns = 1 << 1;
+	assert_int_equal(detach(rig, &lun_1, 100).code, -ETIMEDOUT);
+	assert_int_equal(detach(rig, &lun_1, 100).code, -ETIMEDOUT);
+	rig->kernel.ending_luns = 0;
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
+}
+
+static void a_unit_that_does_not_answer_is_not_called_absent(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, &only_wanted);
+	rig->units[1].present = false; /* so it has no disk */
+	for (size_t i = 0; i < RIG_SESSIONS; i++)
+		rig->sessions[i].deaf = true;
+	assert_int_equal(attach(rig, &lun_1, 4, 1000).code, -ETIMEDOUT);
+}
+
 static void a_unit_in_use_is_not_detached(void **state)
 {
 	struct rig *rig = *state;
@@ -1111,6 +1134,8 @@ int main(void)
 		UNITS_ROW(a_mistyped_target_has_no_unit_to_detach),
 		DISKS_ROW(after_a_logout_a_map_is_not_called_detached),
 		DISKS_ROW(a_map_is_known_by_its_node),
+		DISKS_ROW(a_detach_that_is_asked_again_waits_for_the_disks),
+		DISKS_ROW(a_unit_that_does_not_answer_is_not_called_absent),
 		DISKS_ROW(a_unit_in_use_is_not_detached),
 		DISKS_ROW(a_unit_whose_disk_is_used_as_it_is_is_not_detached),
 		DISKS_ROW(who_gives_more_time_has_users_waited_for_longer),
