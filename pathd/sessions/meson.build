@@ -23,6 +23,7 @@ sessions_lib = static_library(
     'login-driver.c',
     'login-failures.c',
     'login-pdus.c',
+    'login-wants.c',
     'login-ways.c',
     'logout.c',
     'node-corosync.c',

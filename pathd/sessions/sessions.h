@@ -226,7 +226,7 @@ void session_return(struct session *session);
 /** All its units are known: whoever logged in hears it. */
 void session_on_settled(struct session *session);
 
-/* login-command.c */
+/* login-wants.c */
 /** Has a session this slot, or one that is made as soon as its record is on disk? */
 bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot);
 /** The slot of a stored login that leaves by @from (NULL: any) if there is one; else the lowest that nobody has. */

@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Which sessions a login command means, each with its slot and options: there already, or to be made. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "address-scope.h"
+#include "login-change.h"
+#include "pathd/cause.h"
+
+/* A session that is there counts as done; one that fails is tried now. */
+static void revive(struct session *session, bool changed, struct command *command)
+{
+	const bool is_in = session->nexus.number != 0 && session->nexus.state == MANAGER_SESSION_UP;
+
+	if (is_in && changed) {
+		command_part_session(command, session->identity.name,
+				     "logged in already; what is new counts from its next login on",
+				     session->nexus.id, NULL);
+		return;
+	}
+	if (is_in) {
+		command_part_unneeded(command, session->identity.name, "logged in already",
+				      session->nexus.id);
+		return;
+	}
+	command_join(&session->login_commands, command);
+	if (session->nexus.state == MANAGER_SESSION_WAITING || session->nexus.state == MANAGER_SESSION_FAILED)
+		session_connect(session, true);
+}
+
+/* In the oldest command that wants the slot; NULL: none does. */
+static const struct wanted_session *wanted_at(struct manager *manager, const struct target *target,
+					      uint16_t slot)
+{
+	const struct login_change *change;
+
+	list_for_each(change, &manager->login_changes, node)
+		for (size_t i = 0; i < change->count; i++)
+			if (change->wanted[i].slot == slot &&
+			    strcmp(change->target_name, target->name) == 0)
+				return &change->wanted[i];
+	return NULL;
+}
+
+bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (session->identity.slot == slot)
+			return true;
+	return wanted_at(manager, target, slot) != NULL;
+}
+
+uint16_t session_free_slot(struct manager *manager, const struct target *target,
+			   const struct iscsi_address *address, const char *from)
+{
+	const struct login_record *record;
+	uint16_t slot = 0;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address) &&
+		    (!from || strcmp(record->from, from) == 0) &&
+		    !session_has_slot(manager, target, record->slot))
+			return record->slot;
+	while (slot < UINT16_MAX && (session_has_slot(manager, target, slot) ||
+				     login_record_at(target, slot)))
+		slot++;
+	return slot;
+}
+
+static struct wanted_session *want(struct login_change *change)
+{
+	struct wanted_session *wanted;
+
+	if (change->count == change->room) {
+		const size_t room = change->room ? 2 * change->room : 8;
+		struct wanted_session *grown =
+			reallocarray(change->wanted, room, sizeof(*grown));
+
+		if (!grown)
+			return NULL;
+		change->wanted = grown;
+		change->room = room;
+	}
+	wanted = &change->wanted[change->count];
+	memset(wanted, 0, sizeof(*wanted));
+	return wanted;
+}
+
+/* Without credentials from here those of portal and target count. */
+static void say(const struct target *target, const struct iscsi_address *address,
+		const struct store_options *from, struct store_options *said)
+{
+	struct store_options others = { 0 };
+
+	memcpy(said, from, sizeof(*said));
+	if (!from->has_auth || from->credentials.auth != STORE_AUTH_NONE)
+		return;
+	target_options(target, address, &others);
+	memcpy(&said->credentials, &others.credentials, sizeof(said->credentials));
+	said->from_portal = others.from_portal & STORE_FROM_AUTH;
+	said->from_target = others.from_target & STORE_FROM_AUTH;
+}
+
+/* What a command does not say stays as it was; a file says all. */
+static uint32_t unsaid(const struct login_change *change, const struct store_options *options)
+{
+	return change->file[0] ? options_unsaid(options, &change->said) : 0;
+}
+
+static void amend_record(const struct login_change *change, const struct login_record *record,
+			 struct store_credentials *said)
+{
+	struct store_options had;
+
+	options_for_session(record->target, &record->address, record->options, &had);
+	options_amend(said, change->stays, &had.credentials);
+}
+
+/* What its record says and the command does not, stays. */
+static int want_new(struct login_change *change, struct target *target,
+		    const struct iscsi_address *address, const char *from,
+		    const struct store_options *options)
+{
+	struct wanted_session *wanted = want(change);
+	const struct login_record *record;
+
+	if (!wanted)
+		return -ENOMEM;
+	wanted->address = *address;
+	snprintf(wanted->from, sizeof(wanted->from), "%s", from);
+	wanted->slot = session_free_slot(change->manager, target, address, from);
+	record = login_record_at(target, wanted->slot);
+	wanted->awaited = change->named || (record && record->awaited);
+	if (record) {
+		struct store_options said;
+
+		say(target, address, options, &said);
+		amend_record(change, record, &said.credentials);
+		memcpy(&wanted->options, record->options, sizeof(*options));
+		options_drop(&wanted->options, unsaid(change, record->options), target, address);
+		change->stores_news |= !options_have(change->manager, &wanted->options, &said) ||
+				       wanted->awaited != record->awaited ||
+				       strcmp(wanted->from, record->from) != 0;
+		options_change(&wanted->options, &said);
+		wanted->login_id = record->id;
+	} else {
+		memcpy(&wanted->options, options, sizeof(*options));
+		target_options(target, address, &wanted->options);
+		change->stores_news = true;
+	}
+	if (change->says_initiator)
+		memcpy(wanted->options.own_name, options->own_name, sizeof(options->own_name));
+	wanted->stored = change->persistent ||
+			 (record && (says_something(options) ||
+				     strcmp(record->options->own_name, wanted->options.own_name) != 0));
+	change->count++;
+	return 0;
+}
+
+/* One that is there is written down as it is. */
+static int want_kept(struct login_change *change, const struct session *session)
+{
+	struct wanted_session *wanted = want(change);
+
+	if (!wanted)
+		return -ENOMEM;
+	wanted->address = session->identity.address;
+	strcpy(wanted->from, session->identity.from);
+	wanted->awaited = session->nexus.awaited;
+	memcpy(&wanted->options, session->options, sizeof(wanted->options));
+	wanted->slot = session->identity.slot;
+	wanted->stored = true;
+	wanted->session_id = session->nexus.id;
+	change->stores_news = true;
+	change->count++;
+	return 0;
+}
+
+static int want_there(struct login_change *change, struct session *session, const char *from,
+		      const struct store_options *options)
+{
+	const bool binds = *from && !*session->identity.from;
+	const bool names = change->named && !session->nexus.awaited;
+	const uint32_t dropped = unsaid(change, session->options);
+	struct store_options said;
+	bool changes;
+	int code;
+
+	say(session->target, &session->identity.address, options, &said);
+	options_amend(&said.credentials, change->stays, &session->options->credentials);
+	changes = dropped != 0 || !options_have(change->manager, session->options, &said) ||
+		  (binds && session->nexus.number == 0);
+	if (!session->nexus.wanted && !change->only_store)
+		session_return(session);
+	session->nexus.awaited |= names;
+	code = binds ? session_leave_by(session, from) : 0;
+	if (code == 0 && changes)
+		code = session_change_options(session, &said, dropped);
+	if (code == 0 && binds && session->kept_for_boot)
+		login_keep_for_boot(session);
+	if (code == 0 && (session->login_id != 0 ? changes || binds || names || change->file[0]
+						 : change->persistent))
+		code = want_kept(change, session);
+	if (code == 0 && !change->only_store)
+		revive(session, changes || binds, change->command);
+	return code;
+}
+
+/* What is said counts for all that are there, however many there shall be; a file's word for its own only. */
+static int want_way(struct login_change *change, struct target *target,
+		    const struct iscsi_address *address, const char *from)
+{
+	const bool says_from = change->ways.from_count > 0;
+	int code = 0;
+
+	for (uint32_t i = 0; code == 0; i++) {
+		const bool more = i >= change->sessions;
+		struct session *there =
+			login_ways_session(target, address, from, i, says_from && !more);
+
+		if (more && (!there || change->file[0]))
+			break;
+		code = there ? want_there(change, there, from, &change->said)
+			     : want_new(change, target, address, from, &change->said);
+	}
+	return code;
+}
+
+static int want_portal(struct login_change *change, struct target *target,
+		       const struct iscsi_address *address)
+{
+	struct login_ways ways;
+	int code = 0;
+
+	login_ways_find(target, address, &change->ways, &ways);
+	for (size_t i = 0; i < ways.count && code == 0; i++)
+		code = want_way(change, target, address, ways.from[i]);
+	return code;
+}
+
+static bool seen_before(const struct target *target, const struct target_instance *until,
+			size_t index)
+{
+	const struct iscsi_address *address = &until->addresses[index];
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		for (size_t i = 0; i < instance->address_count; i++) {
+			if (instance == until && i == index)
+				return false;
+			if (iscsi_address_equal(&instance->addresses[i], address))
+				return true;
+		}
+	return false;
+}
+
+/* Targets tell all their addresses. One that is named is tried whatever it is. */
+static bool leave_out(struct login_change *change, const struct target *target,
+		      const struct iscsi_address *address)
+{
+	const char *obstacle =
+		address_obstacle(target, address, login_ways_named(&change->ways));
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	char detail[100];
+
+	if (!obstacle)
+		return false;
+	snprintf(detail, sizeof(detail), "not for this host: %s", obstacle);
+	command_part(change->command, iscsi_address_format(address, false, portal), detail, NULL);
+	return true;
+}
+
+static int want_all(struct login_change *change, struct target *target, struct fault *fault)
+{
+	struct target_instance *instance;
+	size_t portals = 0;
+	size_t left_out = 0;
+
+	list_for_each(instance, &target->instances, node)
+		for (size_t i = 0; i < instance->address_count; i++) {
+			if (seen_before(target, instance, i))
+				continue;
+			if (leave_out(change, target, &instance->addresses[i])) {
+				left_out++;
+				continue;
+			}
+			portals++;
+			if (want_portal(change, target, &instance->addresses[i]) < 0)
+				return fault_set(fault, -ENOMEM, "no memory for the login");
+		}
+	if (portals == 0)
+		return fault_because(fault, left_out > 0 ? CAUSE_PORTALS_ELSEWHERE : CAUSE_NO_TARGET,
+				     -ENOENT, "no portal of %s is %s", target->name,
+				     left_out > 0 ? "meant for this host" : "known");
+	return 0;
+}
+
+/* Where a session is that was taken over from its maker, whether a portal has told of it or not. */
+static const struct iscsi_address *present_address(const struct target *target,
+						   const struct iscsi_address *address)
+{
+	const struct session *session;
+
+	list_for_each(session, &target->sessions, of_target)
+		if (iscsi_address_equal(&session->identity.address, address))
+			return &session->identity.address;
+	return NULL;
+}
+
+/* No portal has told of the target: what is said counts for the sessions that there are. */
+static int want_present(struct login_change *change, const struct target *target, struct fault *fault)
+{
+	struct session *session;
+
+	list_for_each(session, &target->sessions, of_target) {
+		const struct iscsi_address *address = &session->identity.address;
+
+		if (present_address(target, address) == address &&
+		    want_portal(change, session->target, address) < 0)
+			return fault_set(fault, -ENOMEM, "no memory for the login");
+	}
+	return 0;
+}
+
+static int want_named(struct login_change *change, struct target *target, struct fault *fault)
+{
+	for (size_t i = 0; i < change->portal_count; i++) {
+		const struct iscsi_address *known = target_address(target, &change->portals[i]);
+		char portal[ISCSI_ADDRESS_TEXT_SIZE];
+
+		if (!known)
+			known = present_address(target, &change->portals[i]);
+		if (!known && change->unlisted)
+			known = &change->portals[i];
+		if (!known)
+			return fault_because(
+				fault, CAUSE_NO_TARGET, -ENOENT, "%s is no portal of %s",
+				iscsi_address_format(&change->portals[i], false, portal),
+				target->name);
+		if (want_portal(change, target, known) < 0)
+			return fault_set(fault, -ENOMEM, "no memory for the login");
+	}
+	return 0;
+}
+
+int login_want(struct login_change *change, struct target *target, struct fault *fault)
+{
+	if (change->portal_count > 0)
+		return want_named(change, target, fault);
+	return target_is_reported(target) ? want_all(change, target, fault) : want_present(change, target, fault);
+}
