@@ -357,13 +357,17 @@ static void remove_map(struct map *map, bool force, struct command *command)
 static int answer_removal(struct manager *manager, const char *name, const struct manager_reply *reply,
 			  struct fault *fault)
 {
+	const struct map_record *record = map_record_called(manager, name);
 	struct removed_others others = { 0 };
-	const struct map_record *record;
 	const struct map *map;
 
-	list_for_each(record, &manager->map_records, node)
-		if (map_record_is_called(record, name))
-			return command_unneeded(manager, reply, name, "it is not there", fault);
+	if (record && map_was_there(manager, record->stored.wwid))
+		return fault_set(fault, -EBUSY,
+				 "map %s was there before the daemon's start, and no path has led to it since: it ends "
+				 "with the logout of its sessions",
+				 record->stored.name);
+	if (record)
+		return command_unneeded(manager, reply, name, "it is not there", fault);
 	list_for_each(map, &manager->maps, node)
 		removed_offer(&others, map->record->stored.name);
 	return removed_answer(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);

@@ -13,12 +13,12 @@
 #include "json.h"
 #include "session.h"
 
-/* One that has never been in, or is to end, is none for iscsiadm's callers: they would not log in. */
+/* One that has never been in, not even before this daemon, or is to end, is none for iscsiadm's callers: they would not log in. */
 static bool is_session(struct json_object *session)
 {
 	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
 	       strcmp(text_of(session, "state"), "logging_out") != 0 &&
-	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0);
+	       (number_of(session, "nexus") > 0 || number_of(session, "logins") > 0 || has(session, "sid"));
 }
 
 static void add_item(struct adm_sessions *sessions, struct json_object *json)

@@ -95,7 +95,7 @@ struct dm_map *dm_map_found(const struct dm_maps *maps, const char *identity)
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
 		snprintf(uuid, sizeof(uuid), "%s%s", prefixes[i], identity);
 		map = dm_map_by_uuid(maps, uuid);
-		if (map && !map->wish.name)
+		if (map && !map->wish.name && !map->removal.wanted)
 			return map;
 	}
 	return NULL;

@@ -51,6 +51,7 @@ struct dm_map_kernel {
 	uint32_t users;
 	struct fault shared; /* who uses the unit beside the map; ->code 0: nobody */
 	bool locked;         /* it was there before; dm_maps_hold() decides */
+	bool given_up;       /* a session below it was ended before it was published */
 	char found_name[DM_NAME_MAX]; /* when it was found; "": it was made by us */
 	bool listed; /* when all devices were listed last */
 	struct block_stats stats;

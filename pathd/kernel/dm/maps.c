@@ -66,7 +66,7 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if (map->kernel.found_name[0])
+		if (map->kernel.found_name[0] && (map->wish.name || (map->kernel.device.exists && !map->removal.wanted)))
 			visit(owner, map->kernel.found_name, dm_map_identity(map->uuid));
 }
 
@@ -384,6 +384,27 @@ static bool names(const struct dm_table *table, dev_t device)
 	return table && dm_table_find(table, device);
 }
 
+void dm_maps_give_up_device(struct dm_maps *maps, dev_t device)
+{
+	struct dm_map *map;
+
+	list_for_each(map, &maps->all, node)
+		map->kernel.given_up |= !map->wish.name && names(map->kernel.table, device);
+}
+
+/* Nobody would publish it, or end it: whoever waits in it would do so for as long as it queues. */
+static bool is_orphan(const struct dm_map *map, dev_t gone)
+{
+	const struct dm_table *table = map->kernel.table;
+
+	if (map->wish.name || !map->kernel.given_up || map->removal.wanted)
+		return false;
+	for (size_t i = 0; i < table->path_count; i++)
+		if (table->paths[i].device != gone && !holder_is_gone(table->paths[i].device))
+			return false;
+	return true;
+}
+
 void dm_maps_forget_device(struct dm_maps *maps, dev_t device)
 {
 	struct dm_map *map, *after;
@@ -394,6 +415,8 @@ void dm_maps_forget_device(struct dm_maps *maps, dev_t device)
 		if (path) {
 			forget_path(map, path);
 		} else if (names(map->kernel.table, device)) {
+			if (is_orphan(map, device))
+				map->removal = (struct dm_map_removal){ .wanted = true, .force = true };
 			map->work.urgent = true;
 			dm_map_update(map);
 		}

@@ -8,7 +8,7 @@
 void news_add(struct dm_map *map)
 {
 	/* Of a map that is not published nobody wants to know yet. */
-	if (!map->wish.name)
+	if (!map->wish.name && !map->news.removed)
 		return;
 	list_remove(&map->news.node);
 	list_append(&map->maps->news, &map->news.node);
@@ -81,11 +81,13 @@ static int on_tell(sd_event_source *source, int fd, uint32_t events, void *userd
 	while (!list_empty(&maps->news)) {
 		struct dm_map *map = list_first(&maps->news, struct dm_map, news.node);
 		const uint32_t map_id = map->map_id;
+		const bool published = map->wish.name != NULL;
 
 		list_remove(&map->news.node);
 		if (map->news.removed) {
 			dm_map_free(map);
-			maps->events->removed(maps->owner, map_id);
+			if (published)
+				maps->events->removed(maps->owner, map_id);
 		} else {
 			tell(map);
 		}

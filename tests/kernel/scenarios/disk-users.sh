@@ -96,3 +96,31 @@ kill "$container"
 wait "$container"
 check "log out" ctl logout "$iqn"
 check "the sessions end" wait_until 30 eval '[ "$(sessions)" = 0 ]'
+
+# ---- a map of before ends with its sessions ----
+
+restart_without_paths() {
+	kill_pathd
+	fault refuse on 1
+	fault refuse on 2
+	start_pathd
+}
+come_back() {
+	fault refuse off 1
+	fault refuse off 2
+	ctl login "$iqn" && ctl unit attach "$iqn" 0 --within 120s && wait_map 2 60
+}
+has_no_map() { [ "$(dmsetup ls)" = "No devices found" ]; }
+check "the unit is back" come_back || exit
+check "mounted" mount "/dev/mapper/$map" "$work/raw"
+restart_without_paths
+equals "programs see its sessions" "$("$scenario_build/tools/iscsiadm" -m session | wc -l)" 2
+refused "it is not called absent" "was there before the daemon's start" 1 ctl map remove "$map"
+check "a forced logout" ctl logout "$iqn" --force
+umount "$work/raw" &
+check "who had it does not wait in it, and it ends" wait_until 30 has_no_map || exit
+check "the unit is back again" come_back || exit
+settle
+restart_without_paths
+check "nobody has it: no force is needed" ctl logout "$iqn"
+check "and it ends" wait_until 30 has_no_map
