@@ -254,8 +254,8 @@ void logouts_free(struct manager *manager)
 		free_wait(list_first(&manager->logouts, struct logout_wait, node));
 }
 
-/* Returns false when no map is in question. */
-static bool look(struct manager *manager, const struct manager_which *which)
+/* @again: only at those that had users; many maps never all answer within one pause. False: none is in question. */
+static bool look(struct manager *manager, const struct manager_which *which, bool again)
 {
 	struct map *map;
 	char device[32];
@@ -263,7 +263,7 @@ static bool look(struct manager *manager, const struct manager_which *which)
 
 	/* What the kernel does not have nobody can have open. */
 	list_for_each(map, &manager->maps, node)
-		if (*map_device(map, device) && harms(map, which)) {
+		if ((!again || map->clients > 0 || map->looking) && *map_device(map, device) && harms(map, which)) {
 			map->looking = true;
 			manager->setup.plane_ops->map_look(manager->plane, map->id);
 			any = true;
@@ -404,7 +404,7 @@ static int on_look(sd_event_source *source, uint64_t usec, void *owner)
 	if (code == 0 || (last && wait->which.all))
 		code = check_disks(manager, &wait->which, wait->begun_ms, &fault);
 	if (code == -EAGAIN ? now_ms < wait->begun_ms + DISKS_TELL_MS : code < 0 && !last) {
-		look(manager, &wait->which);
+		look(manager, &wait->which, true);
 		timer_set(wait->timer, now_ms + LOOK_AGAIN_MS);
 	} else if (code < 0 && (!wait->which.all || spare_sessions(wait, &fault) < 0)) {
 		refuse(wait, &fault);
@@ -531,7 +531,7 @@ int manager_logout(struct manager *manager, const struct manager_which *which, b
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	if (asks && (look(manager, which) || check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
+	if (asks && (look(manager, which, false) || check_disks(manager, which, manager_now_ms(manager), NULL) < 0)) {
 		code = wait_for_users(manager, which, command, fault);
 		if (code < 0)
 			command_drop(command);

@@ -666,6 +666,22 @@ static void a_unit_that_does_not_answer_is_not_called_absent(void **state)
 	assert_int_equal(attach(rig, &lun_1, 4, 1000).code, -ETIMEDOUT);
 }
 
+static void a_logout_asks_again_only_for_maps_that_had_users(void **state)
+{
+	struct rig *rig = *state;
+	struct rig_answer answer;
+	const struct manager_reply reply = rig_reply(&answer);
+
+	rig_log_in(rig, NULL);
+	rig->kernel.users = 1;
+	rig->kernel.used_map = rig->maps[0].id;
+	rig->kernel.looks = 0;
+	assert_int_equal(manager_logout(rig->manager, &(struct manager_which){ .target = RIG_TARGET }, false, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(answer.code, -EBUSY);
+	assert_in_range(rig->kernel.looks, 10, 2 * 10);
+}
+
 static void a_unit_in_use_is_not_detached(void **state)
 {
 	struct rig *rig = *state;
@@ -1136,6 +1152,7 @@ int main(void)
 		DISKS_ROW(a_map_is_known_by_its_node),
 		DISKS_ROW(a_detach_that_is_asked_again_waits_for_the_disks),
 		DISKS_ROW(a_unit_that_does_not_answer_is_not_called_absent),
+		DISKS_ROW(a_logout_asks_again_only_for_maps_that_had_users),
 		DISKS_ROW(a_unit_in_use_is_not_detached),
 		DISKS_ROW(a_unit_whose_disk_is_used_as_it_is_is_not_detached),
 		DISKS_ROW(who_gives_more_time_has_users_waited_for_longer),
