@@ -176,7 +176,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "disconnect its clients first, or use --force" },
 	{ CAUSE_DISK_IN_USE, 0, "disk-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "end that use first; with --force its I/O fails" },
+	  "whoever uses the disk must end first; a logout or detach with --force fails his I/O" },
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
 	  "disconnect the clients of its maps first (`pathctl map list`), or use --force" },
 	{ CAUSE_STILL_USED, 0, "still-used", "Busy", CAUSE_STATUS_FAILED,

@@ -22,7 +22,7 @@ static int check_disk(struct plane *plane, const struct kernel_session *session,
 	if (code == -EBUSY)
 		fault_set(fault, code, "%s is held by a program, or mounted in another mount namespace", disk.name);
 	else if (code < 0)
-		fault_set(fault, code, "it is not known yet whether somebody uses %s", disk.name);
+		fault_set(fault, code, "the kernel has not told yet whether somebody uses %s: ask again", disk.name);
 	return code;
 }
 

@@ -110,7 +110,7 @@ static void leave_out_unproven(struct dm_table *table)
 
 static bool is_held(const struct dm_table_path *path, char *why, size_t size)
 {
-	return holder_find(path->device, why, size);
+	return holder_find(path->device, why, size) || holder_keeps_out(path->device, why, size);
 }
 
 static bool is_gone(const struct dm_table_path *path, char *why, size_t size)

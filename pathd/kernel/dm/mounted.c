@@ -83,9 +83,29 @@ static bool find_btrfs(dev_t device, char *text, size_t size)
 	return found;
 }
 
+/* A loop device only has it open, and the kernel would let anybody else have it. */
+static bool find_loop(dev_t device, char *text, size_t size)
+{
+	static const char folder[] = "/sys/block/";
+	char node[256];
+	bool found = false;
+	glob_t all;
+
+	if (glob("/sys/block/loop*/loop/backing_file", 0, NULL, &all) != 0)
+		return false;
+	for (size_t i = 0; i < all.gl_pathc && !found; i++) {
+		const char *name = all.gl_pathv[i] + strlen(folder);
+
+		found = text_file_line(AT_FDCWD, all.gl_pathv[i], node, sizeof(node)) > 0 && is_node(node, device);
+		snprintf(text, size, "used by %.*s", (int)strcspn(name, "/"), name);
+	}
+	globfree(&all);
+	return found;
+}
+
 bool mounted_find(dev_t device, char *text, size_t size)
 {
 	return find_line("/proc/self/mountinfo", device, text, size, is_mount) ||
 	       find_line("/proc/swaps", device, text, size, is_swap) ||
-	       find_btrfs(device, text, size);
+	       find_btrfs(device, text, size) || find_loop(device, text, size);
 }

@@ -84,11 +84,18 @@ exec 7<&-
 settle
 check "the map is removed" ctl map remove "$map"
 mkdir "$work/raw"
+load_modules loop
+loop=$(losetup --find --show "/dev/$disk")
+refused "no logout below a loop device" "$disk is used by ${loop##*/}" 1 ctl logout "$iqn"
+check "which ends" losetup --detach "$loop"
+settle
 spawn container.log unshare --mount sh -c 'mount "$1" "$2" && touch "$3" && exec sleep 900' - "/dev/$disk" "$work/raw" "$work/mounted"
 container=$spawned
 check "a container mounts a disk" wait_until 30 test -e "$work/mounted"
 refused "no logout" "$disk is held by a program, or mounted in another mount namespace" 1 ctl logout "$iqn"
 refused "no detach" "$disk is held by a program" 1 ctl unit detach "$iqn" 0 --within 2s
+check "a map is asked for" ctl rescan "$iqn"
+check "status says why there is none" wait_until 60 says "is not made: $disk is held by a program"
 check "it has its disk" reads "/dev/$disk"
 check "by force it is detached" ctl unit detach "$iqn" 0 --force --within 120s
 equals "and has lost it" "$(disks_of)" ""
