@@ -24,6 +24,7 @@ echo "$*" >>told
 case "$*" in
 "is-active --quiet multipathd.service") [ ! -e no-multipathd ] ;;
 "is-active --quiet pathd.service") [ -e pathd-runs ] ;;
+"is-active --quiet iscsid.service") [ -e iscsid-runs ] ;;
 "is-active "*) exit 3 ;;
 "restart pathd.service") while [ -e slow ] && [ ! -e go ]; do sleep 0.1; done ;;
 esac
@@ -39,7 +40,7 @@ session)
 		echo "$session iqn.2026-01.org.example:disks $port $([[ $4 == *device ]] && echo host1 || echo up)"
 	done
 	echo "3 0x5000c50000000001 fc $([[ $4 == *device ]] && echo host9 || echo up)" ;;
-path) echo HEADING ;;
+path) echo HEADING; [ ! -e mounted ] || echo sdb ;;
 map)
 	echo HEADING
 	[ ! -e no-maps ] || exit 0
@@ -60,6 +61,7 @@ echo "one: 0 8 multipath 2 0 0 0 1 1 A 0 2 0 8:0 A 0 8:16 A 0"
 SCRIPT
 program iscsiadm <<<'echo "iscsiadm $*" >>told; [ ! -e no-record ] || [ $# != 6 ]'
 program multipathd <<<'[ "$1" != show ] || [ -e blacklisted ] || echo 3600a one'
+program lsblk <<<'printf "%s\n" disk "part /mnt"'
 for name in pathd iscsid udevadm; do program $name </dev/null; done
 
 changeover() { # WAY
@@ -67,7 +69,7 @@ changeover() { # WAY
 		mount --bind "$1/etc" /etc && mount --bind "$1/run" /run && mount --bind "$1/class" /sys/class && exec bash "$2" "$3"
 	' - "$work" "$source/tools/changeover/pathd-changeover" "$1"
 }
-begin() { rm -f "$work/bin"/{told,go,slow,no-*,pathd-runs,other-map,engine,ipsec,beside,blacklisted,unmade}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
+begin() { rm -f "$work/bin"/{told,go,slow,no-*,*-runs,other-map,engine,ipsec,beside,blacklisted,unmade,mounted}; touch "$work/bin/told" "${@/#/$work/bin/}"; } # FILE…
 told() { grep -c -- "$1" "$work/bin/told"; } # PATTERN
 is_told() { [ "$(told "$1")" != 0 ]; }
 wait_for() { # COMMAND…
@@ -138,7 +140,7 @@ touch "$work/run/pathd/boot.log"
 refused "a host that boots by pathd stays" "in the initramfs" 1 changeover leave
 rm "$work/run/pathd/boot.log"
 
-for case in "engine:engine plane" "ipsec:need IPsec" "beside:made beside it"; do
+for case in "engine:engine plane" "ipsec:need IPsec" "beside:made beside it" "mounted:sdb is used as it is"; do
 	begin "${case%:*}"
 	refused "${case%:*}: what the others cannot go on with stays" "${case#*:}" 1 changeover leave
 	equals "as it is" "$(told 'logout\|^restart\|mask')" 0
@@ -150,6 +152,12 @@ equals "keeps its sessions, and multipathd ends" "$(told 'logout --session') $(t
 begin blacklisted
 changeover leave 2>/dev/null
 equals "unless it ran before" "$(told '^mask.*multipathd')" 0
+
+begin no-logout
+refused "a session that is refused at the end" "pathctl leave. again" 1 changeover leave
+begin iscsid-runs
+check "ends at the next try" changeover leave
+equals "which does nothing else" "$(told 'logout --session') $(told '^iscsiadm\|^restart')" "2 0"
 
 begin no-record
 check "leave" changeover leave
