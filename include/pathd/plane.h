@@ -560,6 +560,8 @@ struct plane_ops {
 	void (*unit_forget)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** The same, unless somebody uses the device by itself. */
 	void (*unit_forget_unused)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	/** The unit gets no map: the host may use its disk as any other, until a map has it. */
+	void (*unit_release)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Has the device of a unit gone that unit_forget() was called for? */
 	bool (*unit_gone)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** What the kernel calls the session's host, "host7"; "" while there is none. */

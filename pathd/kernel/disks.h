@@ -156,6 +156,8 @@ void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed
 /** The same for one disk of a port whose others are not; it ends with the device. */
 void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_t lun,
 		      bool claimed);
+/** One disk of a port that is claimed is not (or is again); it ends with the device. */
+void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted);
 /**
  * disks_claim_identity - whatever disk shows this one's unit is pathd's, also one that comes later:
  * udev's rules know it by its identity.

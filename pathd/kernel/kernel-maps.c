@@ -207,10 +207,32 @@ static void follow_sessions(struct plane *plane, const struct kernel_map *map)
 	}
 }
 
+/* A map of before may have it still. */
+void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	struct disk disk;
+
+	if (session && session->claimed && disks_find(plane->disks, &session->port, lun, &disk) &&
+	    (disk.device == 0 || !dm_maps_found_with(plane->kernel_maps, disk.device)))
+		disks_except_unit(plane->disks, &session->port, lun, true);
+}
+
+/* Not before the kernel has it in the map: what is mounted would be unmounted. */
+static void end_release(struct plane *plane, const struct kernel_map *map, const struct kernel_path *path)
+{
+	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
+
+	if (session && session->has_port && dm_maps_has_device(plane->kernel_maps, map->map_id, path->device))
+		disks_except_unit(plane->disks, &session->port, path->path.lun, false);
+}
+
 void kernel_map_loaded(struct plane *plane, struct kernel_map *map)
 {
-	for (size_t i = 0; i < map->path_count; i++)
+	for (size_t i = 0; i < map->path_count; i++) {
 		claim(plane, map, &map->paths[i]);
+		end_release(plane, map, &map->paths[i]);
+	}
 	kernel_others_claim(plane, map);
 	follow_sessions(plane, map);
 }

@@ -173,6 +173,7 @@ const struct plane_ops plane_kernel = {
 	.nexus_luns = kernel_nexus_luns,
 	.unit_forget = kernel_unit_forget,
 	.unit_forget_unused = kernel_unit_forget_unused,
+	.unit_release = kernel_unit_release,
 	.unit_gone = kernel_unit_gone,
 	.session_device = kernel_session_device,
 	.session_sid = kernel_session_sid,

@@ -309,6 +309,7 @@ void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_
 bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
 void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX]);
+void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_map_look(struct plane *plane, uint32_t map_id);
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out);

@@ -333,6 +333,17 @@ static bool had_map(struct path *path)
 	       (path->dsm.unit.identity.worldwide && map_was_there(manager, wwid));
 }
 
+/* A session's disks are all kept from the host, as it is not known before which get a map. */
+static void release(struct path *path, const char *why)
+{
+	const struct manager *manager = path->nexus->manager;
+
+	map_refuse_path(path, why, NULL);
+	path->released = true;
+	if (manager->setup.plane_ops->unit_release)
+		manager->setup.plane_ops->unit_release(manager->plane, path->nexus->id, path->lun);
+}
+
 void map_place_path(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
@@ -345,6 +356,7 @@ void map_place_path(struct path *path)
 		return;
 	stop_waiting(path);
 	path->left_alone = false;
+	path->released = false;
 	if (unit_is_leaving(path)) {
 		path->unplaced = true;
 		return;
@@ -359,7 +371,7 @@ void map_place_path(struct path *path)
 	} else if (verdict == CONFIG_LEAVES && path->nexus->kind != NEXUS_ISCSI) {
 		leave(path, not_claimed);
 	} else if (verdict == CONFIG_LEAVES) {
-		map_refuse_path(path, not_claimed, NULL);
+		release(path, not_claimed);
 	} else if (found.fault.code < 0) {
 		const bool first = !path->unplaced;
 

@@ -162,6 +162,7 @@ struct path {
 	bool unplaced;    /* probed, but no map takes it; see last_event */
 	struct refusal *refusal; /* that stands in the status; NULL: none does */
 	bool mistaken;    /* the kernel takes the unit for another; told */
+	bool released;    /* of iSCSI, and not claimed: its disk is the host's */
 	bool left_alone;  /* nobody uses it: no command is sent to it */
 	struct unit_keys *waiting; /* in manager->waiting_by_unit: for a second path, or for its map */
 	struct mark *mark; /* asks whether it leads to its map's unit, or has found out that it may not; or NULL */

@@ -41,6 +41,7 @@ struct unit_attach {
 
 /* How far it is. */
 struct progress {
+	const struct path *released; /* to a unit that is not claimed; or NULL */
 	unsigned int sessions; /* that are in */
 	unsigned int paths;    /* that may carry I/O, or stand by */
 	struct map *map;
@@ -113,6 +114,8 @@ static void count_place(const struct unit_attach *attach, const struct store_uni
 	if (!path)
 		return;
 	out->path = path;
+	if (path->released && !unit_place_has_another(place, path))
+		out->released = path;
 	if (!path->map || unit_place_has_another(place, path))
 		return;
 	out->map = path->map;
@@ -238,6 +241,18 @@ static void give_up(struct unit_attach *attach, const struct progress *progress)
 	fail(attach, &fault);
 }
 
+/* It stays: its disks are all that there is to have of it. */
+static void tell_released(struct unit_attach *attach, const struct path *path)
+{
+	const struct store_unit *place = unit_place_of(&attach->places, path);
+	struct fault fault = { 0 };
+
+	hand_over(attach, false);
+	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s", place->lun,
+		  place->target_name, path->last_event);
+	fail(attach, &fault);
+}
+
 static void await_unit(struct unit_attach *attach)
 {
 	const struct progress progress = look(attach);
@@ -249,6 +264,10 @@ static void await_unit(struct unit_attach *attach)
 
 	if (progress.paths >= wanted && map_can_be_opened(progress.map)) {
 		succeed(attach, &progress);
+		return;
+	}
+	if (progress.released) {
+		tell_released(attach, progress.released);
 		return;
 	}
 	if (is_late) {

@@ -7,7 +7,7 @@
 
 /**
  * mounted_find - how a block device is used without device-mapper or md.
- * @text: "mounted at /mnt", "part of a mounted btrfs", "swap space"
+ * @text: "mounted at /mnt", "part of a mounted btrfs", "swap space", "used by loop0"
  *
  * False: it is neither, as far as can be seen. Reads /proc and /sys; may block shortly.
  */

@@ -26,6 +26,7 @@
 #include "manager/timer.h"
 
 #define MARK_SIZE 256
+#define EXCEPT "except-" /* before a disk's address: the mark of its port is not for it */
 #define CLAIM_QUIET_MS 1000
 #define CLAIM_MAX_MS 10000 /* and no more than this after the first */
 
@@ -41,13 +42,13 @@ static void mark_path(const struct disks *disks, const struct port *port, char o
 			 disks->run_dir, address->host, address->channel, address->target);
 }
 
-static void unit_mark_path(const struct disks *disks, const struct unit *unit, char out[MARK_SIZE])
+static void unit_mark_path(const struct disks *disks, const struct unit *unit, const char *prefix, char out[MARK_SIZE])
 {
 	const struct disk_address address = unit_address(unit);
 	char text[DISK_ADDRESS_SIZE];
 
 	disk_address_format(&address, text);
-	snprintf(out, MARK_SIZE, "%s/claimed/%s", disks->run_dir, text);
+	snprintf(out, MARK_SIZE, "%s/claimed/%s%s", disks->run_dir, prefix, text);
 }
 
 /* Of a unit that has no map. Its name is udev's, which may be late: so only for maps of before. */
@@ -75,6 +76,8 @@ static bool is_stale(const char *mark)
 
 	if (disk_wwid_is_worldwide(mark))
 		return false;
+	if (strncmp(mark, EXCEPT, strlen(EXCEPT)) == 0)
+		mark += strlen(EXCEPT);
 	if (disk_address_parse(mark, strlen(mark), &address))
 		return !sysfs_class_exists("scsi_device", mark);
 
@@ -124,6 +127,7 @@ void claims_open(const char *run_dir)
 
 struct trigger_job {
 	struct crew_job job;
+	const char *action; /* static */
 	size_t count;
 	char names[][32];
 };
@@ -133,7 +137,7 @@ static void run_trigger(struct crew_job *crew_job)
 	struct trigger_job *job = container_of(crew_job, struct trigger_job, job);
 
 	for (size_t i = 0; i < job->count; i++)
-		sysfs_trigger_change(job->names[i]);
+		sysfs_trigger(job->names[i], job->action);
 }
 
 static void on_triggered(struct crew_job *crew_job, bool ended)
@@ -142,7 +146,7 @@ static void on_triggered(struct crew_job *crew_job, bool ended)
 }
 
 /* @only: this unit; NULL: all of the port. */
-static void trigger(struct disks *disks, struct port *port, const struct unit *only)
+static void trigger(struct disks *disks, struct port *port, const struct unit *only, const char *action)
 {
 	struct trigger_job *job =
 		calloc(1, sizeof(*job) + port->unit_count * sizeof(job->names[0]));
@@ -152,6 +156,7 @@ static void trigger(struct disks *disks, struct port *port, const struct unit *o
 		return;
 	job->job.run = run_trigger;
 	job->job.done = on_triggered;
+	job->action = action;
 	list_for_each(unit, &port->units, node)
 		if (unit->block != 0 && (!only || unit == only))
 			memcpy(job->names[job->count++], unit->block_name, sizeof(job->names[0]));
@@ -181,7 +186,7 @@ void disks_claim(struct disks *disks, const struct disk_port *address, bool clai
 		return;
 	mark_path(disks, port, path);
 	if (set_mark(path, claimed))
-		trigger(disks, port, NULL);
+		trigger(disks, port, NULL, "change");
 }
 
 static void mark_unit(struct disks *disks, struct unit *unit, bool claimed)
@@ -189,9 +194,9 @@ static void mark_unit(struct disks *disks, struct unit *unit, bool claimed)
 	char path[MARK_SIZE];
 
 	unit->claiming = false;
-	unit_mark_path(disks, unit, path);
+	unit_mark_path(disks, unit, "", path);
 	if (set_mark(path, claimed))
-		trigger(disks, unit->port, unit);
+		trigger(disks, unit->port, unit, "change");
 }
 
 static void mark_units(struct disks *disks)
@@ -240,10 +245,26 @@ void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_
 		mark_unit(disks, unit, claimed);
 }
 
+/* As if it were new: LVM looks at a disk only then. */
+void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
+{
+	struct unit *unit = disk_table_find(&disks->table,
+					    &(struct disk_address){ .port = *port, .lun = lun });
+	char path[MARK_SIZE];
+
+	if (!unit)
+		return;
+	unit_mark_path(disks, unit, EXCEPT, path);
+	if (set_mark(path, excepted))
+		trigger(disks, unit->port, unit, excepted ? "add" : "change");
+}
+
 void claims_unit_gone(const struct disks *disks, const struct unit *unit)
 {
 	char path[MARK_SIZE];
 
-	unit_mark_path(disks, unit, path);
+	unit_mark_path(disks, unit, "", path);
+	set_mark(path, false);
+	unit_mark_path(disks, unit, EXCEPT, path);
 	set_mark(path, false);
 }

@@ -209,5 +209,5 @@ void disks_show_again(struct disks *disks, dev_t device)
 	if (length <= 0)
 		return;
 	place[length] = '\0';
-	sysfs_trigger_change(strrchr(place, '/') + 1);
+	sysfs_trigger(strrchr(place, '/') + 1, "change");
 }

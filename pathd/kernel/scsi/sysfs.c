@@ -255,10 +255,10 @@ int sysfs_scan(const struct disk_port *port, const uint64_t *lun)
 	return sysfs_write_host(port->host, "scan", what);
 }
 
-int sysfs_trigger_change(const char *name)
+int sysfs_trigger(const char *name, const char *action)
 {
 	char path[PATH_SIZE];
 
 	snprintf(path, sizeof(path), "/sys/class/block/%s/uevent", name);
-	return write_text(path, "change");
+	return write_text(path, action);
 }

@@ -77,5 +77,5 @@ int sysfs_write_attribute(const struct disk_address *address, const char *file,
 int sysfs_write_host(uint32_t host, const char *file, const char *value);
 /** Scan the port for one LUN; all LUNs that it reports with @lun NULL. */
 int sysfs_scan(const struct disk_port *port, const uint64_t *lun);
-/** Let udev look at the block device anew. */
-int sysfs_trigger_change(const char *name);
+/** Let udev look at the block device anew. @action: "add" or "change" */
+int sysfs_trigger(const char *name, const char *action);

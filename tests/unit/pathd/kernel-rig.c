@@ -345,6 +345,10 @@ int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 	return the_rig->disks[device - 1].opens;
 }
 
+void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
+{
+}
+
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed)
 {
 	note("%s %u; ", claimed ? "claim" : "unclaim", port->host);
