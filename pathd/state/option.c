@@ -229,7 +229,7 @@ static bool parse_pattern(const char *value, struct config_pattern *out)
 
 	if (!slash)
 		return false;
-	strcpy(out->transport, "*");
+	*out = (struct config_pattern){ .transport = "*" }; /* a reload compares all its bytes */
 	if (colon && colon < slash) {
 		if (!copy_part(value, (size_t)(colon - value), out->transport,
 			       sizeof(out->transport)))

@@ -407,6 +407,16 @@ static void claims(void **state)
 	assert_true(config_claims_others(all));
 }
 
+/* Or a reload would call it changed. */
+static void a_pattern_has_nothing_of_the_one_before(void **state)
+{
+	cleanup(config_freep) struct config *config =
+		load("[claim]\ninclude = scsi_debug:a long vendor/and a long product\nexclude = A/b\n");
+	const struct config_pattern wanted = { .vendor = "A", .product = "b", .transport = "*" };
+
+	assert_memory_equal(&config->claim.exclude[0], &wanted, sizeof(wanted));
+}
+
 static void claims_of_transports(void **state)
 {
 	cleanup(config_freep) struct config *usual = load("");
@@ -644,6 +654,7 @@ int main(void)
 		cmocka_unit_test(fixed_options_are_told),
 		cmocka_unit_test(a_reload_tells_that_access_stays),
 		cmocka_unit_test(fixed_options_stay_in_a_reload),
+		cmocka_unit_test(a_pattern_has_nothing_of_the_one_before),
 		cmocka_unit_test(files_and_dropins),
 		cmocka_unit_test(a_wrong_dropin_says_what_it_said_before),
 		cmocka_unit_test(help_is_a_file),
