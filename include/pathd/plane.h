@@ -521,6 +521,8 @@ struct plane_ops {
 	 * unless he has one already. May block shortly when @expected.
 	 */
 	void (*unit_expect)(struct plane *plane, const char *identity, bool expected);
+	/** One that was there before, and is not published, never will be: it ends, by force, with its last disk. */
+	void (*map_give_up)(struct plane *plane, const char *identity);
 	/** The name of a map of this WWID that was there before open(); false: there was none. */
 	bool (*map_found)(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
 	/** The WWID of the map that was there before open() and has this unit's disk; "": none has. */

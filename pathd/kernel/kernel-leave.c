@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/cleanup.h"
-
 #define LOOK_US 2000
 #define UNIT_PATIENCE_MS 5000 /* our limit for a table without the unit */
 
@@ -240,19 +238,6 @@ void kernel_session_logout(struct plane *plane, uint32_t session_id, uint32_t dr
 	add(plane, DEPARTURE_LOGOUT, session_id, 0, drain_ms);
 }
 
-static void give_up_disks(struct plane *plane, const struct kernel_session *session)
-{
-	const size_t count = disks_luns(plane->disks, &session->port, NULL, 0);
-	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
-	struct disk disk;
-
-	if (luns)
-		disks_luns(plane->disks, &session->port, luns, count);
-	for (size_t i = 0; luns && i < count; i++)
-		if (disks_find(plane->disks, &session->port, luns[i], &disk) && disk.device != 0)
-			dm_maps_give_up_device(plane->kernel_maps, disk.device);
-}
-
 void kernel_session_forget(struct plane *plane, uint32_t session_id)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
@@ -260,8 +245,6 @@ void kernel_session_forget(struct plane *plane, uint32_t session_id)
 	if (!session || session->ending)
 		return;
 	session->unwanted = true;
-	if (session->kind == PLANE_FOUND_ISCSI && session->has_port)
-		give_up_disks(plane, session);
 	if (session->state == KERNEL_SESSION_DOWN)
 		add(plane, DEPARTURE_SESSION, session_id, 0, UNIT_PATIENCE_MS);
 }

@@ -426,6 +426,11 @@ void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_
 	dm_maps_expect(plane->kernel_maps, identity, no_path, no_path_timeout_ms);
 }
 
+void kernel_map_give_up(struct plane *plane, const char *identity)
+{
+	dm_maps_give_up(plane->kernel_maps, identity);
+}
+
 /** Valid while kernel_map_found() runs. */
 struct name_search {
 	const char *identity;

@@ -163,6 +163,7 @@ const struct plane_ops plane_kernel = {
 	.unit_expect = kernel_unit_expect,
 	.map_found = kernel_map_found,
 	.unit_map = kernel_unit_map,
+	.map_give_up = kernel_map_give_up,
 	.map_look = kernel_map_look,
 	.check_disks = kernel_check_disks,
 	.nexus_adopt = kernel_nexus_adopt,

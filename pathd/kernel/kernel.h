@@ -306,6 +306,7 @@ int kernel_map_publish(struct plane *plane, const struct plane_map_config *confi
 void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force);
 void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms);
+void kernel_map_give_up(struct plane *plane, const char *identity);
 bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
 void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX]);

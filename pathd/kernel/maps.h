@@ -95,8 +95,8 @@ void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t cou
 /** The same for a device of this map. */
 void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device);
 
-/** The device's session ends for good. A map of it that was only found ends by force with its last device. */
-void dm_maps_give_up_device(struct dm_maps *maps, dev_t device);
+/** A map of this WWID that was only found ends by force, when none of its devices is left. */
+void dm_maps_give_up(struct dm_maps *maps, const char *identity);
 
 /** The device left the kernel: nothing may name it any more. */
 void dm_maps_forget_device(struct dm_maps *maps, dev_t device);

@@ -255,6 +255,29 @@ static void forget(struct session *session)
 	session->forgotten = true;
 }
 
+static bool has_other_way(const struct map_record *record, const struct nexus *ending)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &ending->manager->nexuses, node)
+		if (nexus != ending && map_record_knows(record, nexus_storage(nexus)))
+			return true;
+	return false;
+}
+
+/* Maps of before the daemon's start, to which no path has led since. A login that fails ends none. */
+static void give_up_maps(const struct nexus *ending)
+{
+	struct manager *manager = ending->manager;
+	const struct map_record *record;
+
+	if (!manager->setup.plane_ops->map_give_up || ending->wanted || !ending->reached)
+		return;
+	list_for_each(record, &manager->map_records, node)
+		if (map_record_knows(record, nexus_storage(ending)) && !has_other_way(record, ending))
+			manager->setup.plane_ops->map_give_up(manager->plane, record->stored.wwid);
+}
+
 void session_free(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
@@ -262,6 +285,8 @@ void session_free(struct session *session)
 
 	proof_leave(session);
 	session_cancel_login(session);
+	if (!manager->closing)
+		give_up_maps(&session->nexus);
 	nexus_clear(&session->nexus);
 	if (!manager->closing) {
 		login_drop_for_boot(session);

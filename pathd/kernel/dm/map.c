@@ -111,6 +111,15 @@ static void send_message(struct dm_map *map, const struct dm_message *message)
 	dm_change_note(map->kernel.table, message);
 }
 
+void dm_map_queue_again(struct dm_map *map)
+{
+	if (!map->outage.expired || !map->kernel.table)
+		return;
+	map->outage.expired = false;
+	map->outage.since_ms = dm_maps_now_ms(map->maps);
+	send_message(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
+}
+
 /* A map whose paths are not all known yet: only what is known to be dead, or good. */
 static bool may_send(const struct dm_map *map, const struct dm_message *message)
 {

@@ -51,7 +51,7 @@ struct dm_map_kernel {
 	uint32_t users;
 	struct fault shared; /* who uses the unit beside the map; ->code 0: nobody */
 	bool locked;         /* it was there before; dm_maps_hold() decides */
-	bool given_up;       /* a session below it was ended before it was published */
+	bool given_up;       /* its sessions were ended before it was published */
 	char found_name[DM_NAME_MAX]; /* when it was found; "": it was made by us */
 	bool listed; /* when all devices were listed last */
 	struct block_stats stats;
@@ -204,6 +204,8 @@ void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *me
 void dm_map_on_expired(void *owner, uint32_t handle);
 /** Read its status as soon as no message is under way. */
 void dm_map_look(struct dm_map *map);
+/** Of a map that was only found, and whose queueing has ended: its outage begins anew. */
+void dm_map_queue_again(struct dm_map *map);
 
 /* map-job.c */
 /** Without memory nothing is started: the next update tries again. */

@@ -254,6 +254,8 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 
 	if (!map)
 		return;
+	if (no_path != map->wish.no_path && no_path != PLANE_NO_PATH_FAIL)
+		dm_map_queue_again(map);
 	map->wish.no_path = no_path;
 	map->wish.no_path_timeout_ms = timeout_ms;
 	dm_map_update(map);
@@ -384,25 +386,28 @@ static bool names(const struct dm_table *table, dev_t device)
 	return table && dm_table_find(table, device);
 }
 
-void dm_maps_give_up_device(struct dm_maps *maps, dev_t device)
-{
-	struct dm_map *map;
-
-	list_for_each(map, &maps->all, node)
-		map->kernel.given_up |= !map->wish.name && names(map->kernel.table, device);
-}
-
 /* Nobody would publish it, or end it: whoever waits in it would do so for as long as it queues. */
-static bool is_orphan(const struct dm_map *map, dev_t gone)
+static void end_orphan(struct dm_map *map, dev_t gone)
 {
 	const struct dm_table *table = map->kernel.table;
 
-	if (map->wish.name || !map->kernel.given_up || map->removal.wanted)
-		return false;
+	if (map->wish.name || !map->kernel.given_up || map->removal.wanted || !table)
+		return;
 	for (size_t i = 0; i < table->path_count; i++)
 		if (table->paths[i].device != gone && !holder_is_gone(table->paths[i].device))
-			return false;
-	return true;
+			return;
+	map->removal = (struct dm_map_removal){ .wanted = true, .force = true };
+}
+
+void dm_maps_give_up(struct dm_maps *maps, const char *identity)
+{
+	struct dm_map *map = dm_map_found(maps, identity);
+
+	if (!map)
+		return;
+	map->kernel.given_up = true;
+	end_orphan(map, 0);
+	dm_map_update(map);
 }
 
 void dm_maps_forget_device(struct dm_maps *maps, dev_t device)
@@ -415,8 +420,7 @@ void dm_maps_forget_device(struct dm_maps *maps, dev_t device)
 		if (path) {
 			forget_path(map, path);
 		} else if (names(map->kernel.table, device)) {
-			if (is_orphan(map, device))
-				map->removal = (struct dm_map_removal){ .wanted = true, .force = true };
+			end_orphan(map, device);
 			map->work.urgent = true;
 			dm_map_update(map);
 		}

@@ -74,6 +74,8 @@ spawn multipathd.log "$scenario_build/tools/multipathd" -d -s 7<&-
 check "the front end runs" wait_until 20 multipathd show daemon
 equals "a driver ends that" "$(multipathd disablequeueing map "$map")" ok
 check "what waited fails" wait_until 30 eval '! kill -0 $reader' || exit
+equals "and restores it" "$(multipathd restorequeueing map "$map")" ok
+check "it queues again" wait_until 30 queues
 fault refuse off 1
 fault refuse off 2
 check "and has it again" wait_until 120 says "^pathd .*  ok"
@@ -129,5 +131,10 @@ check "who had it does not wait in it, and it ends" wait_until 30 has_no_map || 
 check "the unit is back again" come_back || exit
 settle
 restart_without_paths
-check "nobody has it: no force is needed" ctl logout "$iqn"
+check "nobody has it: no force is needed" ctl logout --session "$(session_at 1)"
+echo 1 >"/sys/block/$(disks_of 2)/device/delete"
+check "its disks are gone" wait_until 30 eval '[ -z "$(disks_of)" ]'
+settle
+check "it stays for the session that may bring one" dmsetup info "$map"
+check "that ends" ctl logout "$iqn"
 check "and it ends" wait_until 30 has_no_map

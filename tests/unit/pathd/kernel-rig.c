@@ -404,7 +404,7 @@ void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device)
 	dm_maps_fail_devices(maps, &device, 1);
 }
 
-void dm_maps_give_up_device(struct dm_maps *maps, dev_t device)
+void dm_maps_give_up(struct dm_maps *maps, const char *identity)
 {
 }
 
