@@ -207,13 +207,13 @@ static void follow_sessions(struct plane *plane, const struct kernel_map *map)
 	}
 }
 
-/* A map of before may have it still. */
+/* A map of before may have it still. The mark of the session may be that of the last daemon. */
 void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct disk disk;
 
-	if (session && session->claimed && disks_find(plane->disks, &session->port, lun, &disk) &&
+	if (session && session->has_port && disks_find(plane->disks, &session->port, lun, &disk) &&
 	    (disk.device == 0 || !dm_maps_found_with(plane->kernel_maps, disk.device)))
 		disks_except_unit(plane->disks, &session->port, lun, true);
 }

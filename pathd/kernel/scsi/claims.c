@@ -254,6 +254,8 @@ void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64
 
 	if (!unit)
 		return;
+	if (excepted)
+		mark_unit(disks, unit, false);
 	unit_mark_path(disks, unit, EXCEPT, path);
 	if (set_mark(path, excepted))
 		trigger(disks, unit->port, unit, excepted ? "add" : "change");

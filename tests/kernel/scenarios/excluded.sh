@@ -6,6 +6,7 @@ needs sfdisk partx
 disk_at() { ctl path list --json | jq -r ".paths[] | select(.lun == $1) | .device"; } # LUN
 is_kept() { udevadm info --query=property "/dev/$1" | grep -qx SYSTEMD_READY=0; } # DISK
 is_named() { disk=$(disk_at 1) && [ "$(readlink -e /dev/disk/by-label/plain)" = "/dev/${disk}1" ]; }
+wwid_of() { dmsetup info -c --noheadings -o uuid "$1" | cut -d- -f2-; } # MAP
 exclude() { printf '[map %s]\nuse = no\n' "$wwid" >"$work/pathd.conf"; }
 
 network 1
@@ -17,7 +18,7 @@ lio_target "$iqn" 1 one two
 start_pathd
 check "log in" log_in 1
 node=$(ctl unit attach "$iqn" 1 --within 120s | grep -o '/dev/mapper/[^ ]*')
-wwid=$(dmsetup info -c --noheadings -o uuid "$node" | cut -d- -f2-)
+wwid=$(wwid_of "$node")
 settle
 check "a partition" sfdisk --quiet --no-reread --no-tell-kernel "$node" <<<'2048,32768'
 check "with a file system" mkfs.ext4 -qF -L plain -E offset=$((2048 * 512)) "$node" 16M
@@ -37,6 +38,13 @@ check "it is back" wait_until 30 is_named || exit
 
 mkdir "$work/plain"
 check "mounted" mount "/dev/${disk}1" "$work/plain"
+kill_pathd
+start_pathd
+other=$(ctl unit attach "$iqn" 0 --within 120s | grep -o '/dev/mapper/[^ ]*')
+printf '[map %s]\nuse = no\n' "$(wwid_of "$other")" >>"$work/pathd.conf"
+settle
+ctl reload >/dev/null
+check "after a restart beside it the other is released, too" wait_until 60 eval '! is_kept "$(disk_at 0)"'
 : >"$work/pathd.conf"
 ctl reload >/dev/null
 check "excluded no more, it gets no map" wait_until 60 eval 'ctl status | grep "is not made: ${disk}1 is mounted"'
