@@ -116,7 +116,7 @@ end_spawned "$spawned"
 
 # ---- the copy of the state ----
 
-name_in_copy() { grep -aoh "$iqn-name-[a-z]*" "$work/state/pathd.db.copy"; }
+name_in_copy() { grep -aohE "$iqn-name-(first|second|third)" "$work/state/pathd.db.copy"; } # any byte may follow
 for word in first second; do
 	ctl node set-name "$iqn-name-$word" >/dev/null
 	end_pathd
