@@ -47,6 +47,12 @@ static bool listed(const struct proof_elsewhere *elsewhere, const struct proof_w
 	return false;
 }
 
+/* A session is up without a list, too, where REPORT LUNS failed. */
+static bool knows_units(const struct session *session)
+{
+	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.listed;
+}
+
 /* What it has, the lost one had, too: one target shows one initiator the same units in a group. */
 static void learn_units(struct proof *proof, const struct session *other)
 {
@@ -77,7 +83,7 @@ static void list_ways(struct proof *proof)
 		if (other->nexus.number == 0 || !same_group(lost, other) ||
 		    same_way(&lost_way, &way) || listed(elsewhere, &way))
 			continue;
-		if (learns && other->nexus.state != MANAGER_SESSION_UP)
+		if (learns && !knows_units(other))
 			continue;
 		if (!proof->complete)
 			learn_units(proof, other);

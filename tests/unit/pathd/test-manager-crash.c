@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* A daemon after one that was killed: its maps open when nothing of before can land any more. */
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -82,6 +83,38 @@ static void another_portal_tells_for_a_dead_one(void **state)
 	assert_true(asked_elsewhere(rig) > 0);
 	rig->portals[0].manner = RIG_ANSWERS;
 	rig_run(rig, has_four_up);
+}
+
+static bool all_lists_are_lost(struct rig *rig)
+{
+	return events_about(rig, "session", "cannot list") == RIG_PORTALS;
+}
+
+static bool the_first_was_refused(struct rig *rig)
+{
+	return rig->portals[0].refusals > 0;
+}
+
+/* A session without a list has no paths: that does not say that the dead one had no units. */
+static void who_has_no_list_tells_for_nobody(void **state)
+{
+	struct rig *rig = *state;
+	const struct manager_which which = { .all = true };
+
+	rig->config->session.reinstate_timeout_ms = 60000;
+	rig->nothing_lost = true;
+	rig_log_in(rig, &persistent);
+	rig->lists_lost = UINT_MAX;
+	kill_and_restart(rig);
+	rig_run(rig, all_lists_are_lost);
+	rig->portals[0].manner = RIG_REFUSES;
+	rig_lose(rig, 1, PLANE_DOWN_RESET);
+	rig_run(rig, the_first_was_refused);
+	rig_run(rig, NULL);
+	rig->lists_lost = 0;
+	assert_int_equal(manager_rescan(rig->manager, &which, NULL, NULL), 0);
+	rig_run(rig, is_open);
+	assert_true(asked_elsewhere(rig) > 0);
 }
 
 static void time_tells_where_nobody_else_can(void **state)
@@ -396,6 +429,7 @@ int main(void)
 		ROW(a_list_that_is_lost_proves_nothing),
 		ROW(an_orderly_end_leaves_nothing_to_ask),
 		ROW(another_portal_tells_for_a_dead_one),
+		ROW(who_has_no_list_tells_for_nobody),
 		ROW(time_tells_where_nobody_else_can),
 		ROW(a_login_that_nobody_repeats_is_waited_for_once),
 		ROW(a_path_that_cannot_be_probed_is_waited_for),
