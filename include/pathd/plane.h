@@ -309,7 +309,8 @@ struct plane_events {
 	/**
 	 * The target of this session said that its LUNs may lead to other units, as an answer to I/O or
 	 * to a command that is no part of a bring-up. None of its paths carries I/O before a table has
-	 * them with ->doubts of @doubts or more.
+	 * them with ->doubts of @doubts or more. Sessions of one target are told in any order: the highest
+	 * @doubts counts.
 	 */
 	void (*session_doubted)(void *owner, uint32_t session_id, uint64_t doubts);
 	/** An I/O on the path ended in something that the manager must know: rule->events, or its path failed. */

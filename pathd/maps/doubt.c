@@ -54,7 +54,7 @@ void doubt_begin(struct nexus *heard, uint64_t doubts)
 	list_for_each(nexus, &manager->nexuses, node) {
 		if (!share_doubts(heard, nexus))
 			continue;
-		nexus->doubts = doubts;
+		nexus->doubts = MAX_OF(nexus->doubts, doubts);
 		nexus->doubted = true;
 		doubt_ask_again(nexus);
 		if (nexus->kind == NEXUS_ISCSI && nexus->state == MANAGER_SESSION_UP)

@@ -78,6 +78,17 @@ static void a_doubt_has_all_units_asked_and_is_no_news(void **state)
 	assert_in_range(rig->maps[0].publications - publications, 1, 4);
 }
 
+/* The first session had doubts 1 and 3 and tells them as one; the second had 2. */
+static void the_newest_doubt_counts_whichever_is_told_last(void **state)
+{
+	struct rig *rig = log_in_to_two(state);
+
+	rig->doubts = 3;
+	rig->events->session_doubted(rig->manager, 1, 3);
+	rig->events->session_doubted(rig->manager, 2, 2);
+	rig_run(rig, all_were_asked);
+}
+
 static void a_unit_that_is_busy_is_no_other(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
@@ -374,6 +385,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(a_doubt_has_all_units_asked_and_is_no_news),
+		ROW(the_newest_doubt_counts_whichever_is_told_last),
 		ROW(a_unit_that_is_busy_is_no_other),
 		ROW(who_it_is_counts_before_the_disk_is_read),
 		ROW(a_unit_that_is_gone_is_one_doubt),
