@@ -19,7 +19,7 @@ identity=$(map_field "$map" identity)
 equals "size before" "$(nbdinfo --size "$(uri "$map")")" 67108864
 
 truncate -s 96M "$work/disk.img"
-tgt --op delete --mode logicalunit --tid 1 --lun 1
+tgt_delete_lun 1 1
 tgt_lun 1 1 "$work/disk.img" "" first
 ctl rescan --all >/dev/null 2>&1 || ctl session rescan --all >/dev/null 2>&1
 check "the map grows" wait_until 5 eval '[ "$(map_field "$map" size_bytes)" = 100663296 ]'
@@ -31,7 +31,7 @@ equals "same identity" "$(map_field "$map" identity)" "$identity"
 check "keep I/O waiting" ctl map set "$map" --no-path 500
 proxy all down >/dev/null
 wait_until 5 has_usable "$map" 0
-tgt --op delete --mode logicalunit --tid 1 --lun 1
+tgt_delete_lun 1 1
 tgt_lun 1 1 "$work/other.img" "" second
 proxy all pass >/dev/null
 other_map() { ctl map list --json | jq -r ".maps[] | select(.identity != \"$identity\") | .name"; }

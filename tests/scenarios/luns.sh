@@ -35,7 +35,7 @@ begin() { # NAME: the old volume has LUN 1, and a client writes to it
 	coproc client { exec qemu-io -f raw "$(uri "$map")" >"$work/client.out" 2>&1; }
 	check "$1: the client writes" say "write -P 0x11 0 64k"
 	equals "$1: to the old volume" "$(holds old 021)" 65536
-	tgt --op delete --mode logicalunit --tid 1 --lun 1
+	tgt_delete_lun 1 1
 	tgt_lun 1 1 "$work/new" "" "new-$1"
 }
 end() { # NAME
@@ -43,7 +43,7 @@ end() { # NAME
 	equals "$1: not into the new volume" "$(holds new 063)" 0
 	echo quit >&"${client[1]}"
 	wait "$client_PID" 2>/dev/null
-	tgt --op delete --mode logicalunit --tid 1 --lun 1
+	tgt_delete_lun 1 1
 	ctl rescan "$iqn" >/dev/null
 	check "$1: the new volume goes" wait_until 20 eval '[ -z "$(path_maps)" ]'
 }

@@ -53,8 +53,9 @@ spawn() { # LOG COMMAND…
 }
 
 end_spawned() { # PID [SIGNAL]
-	local pid=$1 left=()
-	if kill -"${2:-TERM}" "$pid" 2>/dev/null; then
+	local pid=$1 signal=${2:-TERM} left=()
+	[ "$(cat "/proc/$pid/comm" 2>/dev/null)" != tgtd ] || signal=KILL # with targets it ends for no other
+	if kill -"$signal" "$pid" 2>/dev/null; then
 		for _ in $(seq 200); do
 			kill -0 "$pid" 2>/dev/null || break
 			sleep 0.05
@@ -170,6 +171,9 @@ tgt_lun() { # TID LUN FILE [BLOCK] [IDENTITY]: without one, identity comes from 
 	[ -z "${5:-}" ] || tgt --op update --mode logicalunit --tid "$1" --lun "$2" \
 		--params "scsi_id=$5,scsi_sn=$5"
 }
+
+# tgt refuses while a command of the unit is out, and paths are tested at any time.
+tgt_delete_lun() { wait_until 10 tgt --op delete --mode logicalunit --tid "$1" --lun "$2"; } # TID LUN
 
 tgt_chap() { # TID USER SECRET [incoming|outgoing]
 	tgt --op new --mode account --user "$2" --password "$3" || return 1
