@@ -1,24 +1,37 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A thousand maps of four paths: made, a host that shows all of them lost and back, taken over. The
-# maps share four disks, which device-mapper allows; so nothing but maps is measured.
+# A thousand maps of four paths: made, a host that shows all of them lost and back, taken over. Sixteen
+# maps share a unit, which device-mapper allows; so little but maps is measured. Not all share one: each
+# new map looks at all holders of its disks.
 kernel_memory=1024
 . "$(dirname "$0")/../lib.sh" "$@"
 # shellcheck source=tests/kernel/maps.sh
 . "$kernel_lib/maps.sh"
 
-four_paths
+units=64
+load_modules dm-multipath dm-round-robin
+scsi_debug add_host=4 max_luns=$units vpd_use_hostno=0 dev_size_mb=64 delay=0
+hosts=(/sys/bus/pseudo/devices/adapter*/host*)
+wait_until 60 eval '[ $(ls /sys/block/sd*/dev | wc -l) = $((4 * units)) ]'
+a=($(cat "${hosts[0]}"/target*/*/block/sd*/dev))
+b=($(cat "${hosts[1]}"/target*/*/block/sd*/dev))
+c=($(cat "${hosts[2]}"/target*/*/block/sd*/dev))
+d=($(cat "${hosts[3]}"/target*/*/block/sd*/dev))
+sectors=$(cat "/sys/dev/block/${a[0]}/size")
 # A map's queue of 2048 requests takes a MiB of the kernel.
 echo 32 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
 count=1024
-publish_all() { # PATH…
-	local i
+publish_all() {
+	local i u
 	for ((i = 1; i <= count; i++)); do
-		echo "publish $i lun$i wwid$i $sectors round-robin queue $*"
+		u=$((i % units))
+		echo "publish $i lun$i wwid$i $sectors round-robin queue ${a[u]}/0 ${b[u]}/0 ${c[u]}/0 ${d[u]}/0"
 	done >&"$drive_in"
 }
-in_state() { dmsetup status 2>/dev/null | grep -c "multipath .* $1"; } # PATTERN: how many maps
-wait_state() { # PATTERN SECONDS: ms from now until all maps are so, in $took
+in_state() { # STATES of the paths: how many maps
+	dmsetup status 2>/dev/null | grep -cE "multipath$(printf '.*:[0-9]+ %s ' $1)"
+}
+wait_state() { # STATES SECONDS: ms from now until all maps are so, in $took
 	local from
 	from=$(uptime_ms)
 	wait_until "$2" eval "[ \$(in_state '$1') = $count ]"
@@ -36,8 +49,8 @@ within() { # NAME VALUE LIMIT UNIT
 start_drive
 ask release
 before=$(resident)
-publish_all "$a/0" "$b/0" "$c/0" "$d/0"
-check "1024 maps are made" wait_state "$a A .*$b A .*$c A .*$d A" 120
+publish_all
+check "1024 maps are made" wait_state "A A A A" 120
 made=$took
 check "without udev their nodes are made too" test -b "/dev/mapper/lun$count"
 echo "made in $made ms, CPU $(cpu) ms, resident $before -> $(resident) kB" >&2
@@ -48,13 +61,13 @@ nap 10
 within "CPU of 10 s without anything to do" $(($(cpu) - busy)) 50 ms
 
 from=$(cpu)
-ask "fail $a"
-check "a host of 1024 paths is lost" wait_state "$a F .*$b A .*$c A .*$d A" 30
+ask "fail ${a[*]}"
+check "a host of 1024 paths is lost" wait_state "F A A A" 30
 echo "failed in $took ms" >&2
 nap 3
 within "CPU of that" $(($(cpu) - from)) 6000 ms
-publish_all "$a/0" "$b/0" "$c/0" "$d/0"
-check "it is back" wait_state "$a A .*$b A .*$c A .*$d A" 30
+publish_all
+check "it is back" wait_state "A A A A" 30
 echo "back in $took ms" >&2
 not_heard "nobody takes any of that for a failure" 'path_failed|trouble'
 
@@ -63,7 +76,7 @@ start_drive
 ask found
 from=$(cpu)
 echo "opened with CPU $from ms" >&2
-publish_all "$a/0" "$b/0" "$c/0" "$d/0"
+publish_all
 ask release
 nap 3
 within "CPU of taking 1024 maps over" "$(cpu)" 5000 ms
