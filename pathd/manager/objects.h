@@ -124,6 +124,7 @@ struct manager {
 	size_t removed_count;
 	struct list proofs;
 	unsigned int proofs_recalled; /* of these, for writes of an earlier daemon: maps wait */
+	sd_event_source *unasked_timer; /* until reinstate-timeout after the start that has found those; or NULL */
 	struct list tasks;
 	struct list scsi_passes; /* commands from above that are out */
 	struct dsm_path_config path_config; /* of paths that have no map */

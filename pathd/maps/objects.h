@@ -194,6 +194,7 @@ struct map_record {
 	size_t fence_count;
 	bool changing; /* new settings are on their way to disk */
 	bool bound;    /* services need it: it is missed, and waited for at boot */
+	bool unasked;  /* about writes of an earlier daemon: its map waits for manager->unasked_timer */
 };
 
 /** A unit that somebody attached or detached: by target and LUN, whatever session it is on. */

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "manager/timer.h"
 #include "maps/port-switch.h"
 #include "pathd/log.h"
 
@@ -110,12 +111,63 @@ void proofs_close_nexuses(struct manager *manager)
 	}
 }
 
+/* ---- units that a nexus does not show now ---- */
+
+/* A target shows a unit at the same LUN on each of its sessions. */
+static const struct proof_unit *unit_behind(const struct proof *proof, const struct path *path)
+{
+	return strcmp(path->nexus->target, proof->row.target_name) == 0 ? proof_unit_at(proof, path->lun) : NULL;
+}
+
+/*
+ * The nexus may have had more units than it has now: its controller is taking over, or they are not wanted
+ * any more. Nobody was asked about these, so only time tells.
+ */
+static void note_if_unasked(const struct proof *proof, struct map_record *record)
+{
+	const struct path *path;
+
+	if (!proof->manager->unasked_timer || !map_record_knows(record, proof->row.target_name))
+		return;
+	if (record->map)
+		list_for_each(path, &record->map->paths, in_map)
+			if (unit_behind(proof, path))
+				return;
+	record->unasked = true;
+}
+
+static int on_unasked_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct manager *manager = owner;
+	struct map_record *record;
+
+	manager->unasked_timer = sd_event_source_disable_unref(source);
+	list_for_each(record, &manager->map_records, node) {
+		if (record->unasked && record->map && !record->map->published) {
+			events_emit(manager->events,
+				    &(struct event_subject){ .level = MANAGER_EVENT_WARNING, .noun = "map",
+							     .object = record->stored.name },
+				    "opens without proof that writes of before the daemon's start are over: a "
+				    "session to its target has not shown the unit (reinstate-timeout)");
+			map_touch(record->map);
+		}
+		record->unasked = false;
+	}
+	return 0;
+}
+
 /* ---- the next daemon ---- */
 
 void proofs_recall(struct manager *manager, const struct store_image *image)
 {
-	if (manager->setup.plane_ops->login_open || manager->setup.config->session.reinstate_timeout_ms == 0)
+	const uint32_t timeout_ms = manager->setup.config->session.reinstate_timeout_ms;
+
+	if (manager->setup.plane_ops->login_open || timeout_ms == 0 || image->open_nexus_count == 0)
 		return;
+	if (timer_new(manager->setup.event, on_unasked_timer, manager, &manager->unasked_timer, NULL) == 0)
+		timer_set(manager->unasked_timer, manager_now_ms(manager) + timeout_ms);
+	else
+		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
 	for (size_t i = 0; i < image->open_nexus_count; i++)
 		if (proof_recall(manager, &image->open_nexuses[i]) < 0)
 			log_line(LOG_LEVEL_ERROR, "no memory to ask %s about writes of before",
@@ -165,26 +217,32 @@ void proof_on_settled(struct session *session)
 
 /* ---- the maps ---- */
 
-/* A target shows a unit at the same LUN on each of its sessions. */
+static bool leads_to_target(const struct proof *proof, const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (strcmp(path->nexus->target, proof->row.target_name) == 0)
+			return true;
+	return false;
+}
+
 static bool may_have_written(const struct proof *proof, const struct map *map)
 {
-	const char *target = proof->row.target_name;
 	const struct path *path;
-	bool known = false;
 
-	if (!map_record_knows(map->record, target))
+	if (!map_record_knows(map->record, proof->row.target_name))
 		return false;
+	if (!proof->complete || !leads_to_target(proof, map))
+		return true;
 	list_for_each(path, &map->paths, in_map) {
-		const struct proof_unit *unit;
+		const struct proof_unit *unit = unit_behind(proof, path);
 
-		if (!proof->complete || strcmp(path->nexus->target, target) != 0)
-			continue;
-		unit = proof_unit_at(proof, path->lun);
 		if (unit && !unit->over)
 			return true;
-		known = true;
 	}
-	return !known;
+	note_if_unasked(proof, map->record);
+	return false;
 }
 
 static bool may_open(const struct map *map)
@@ -196,7 +254,7 @@ static bool may_open(const struct map *map)
 		list_for_each(proof, &manager->proofs, node)
 			if (proof->recalled && may_have_written(proof, map))
 				return false;
-	return true;
+	return !map->record->unasked;
 }
 
 static bool has_lost_writes(const struct map *map)
@@ -233,9 +291,12 @@ void proof_let_maps_open(const struct proof *proof)
 void proof_end_recalled(const struct proof *proof)
 {
 	struct manager *manager = proof->manager;
+	struct map_record *record;
 
 	manager->proofs_recalled--;
 	if (manager->closing)
 		return;
+	list_for_each(record, &manager->map_records, node)
+		note_if_unasked(proof, record);
 	proof_let_maps_open(proof);
 }

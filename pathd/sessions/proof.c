@@ -103,6 +103,7 @@ void proofs_free(struct manager *manager)
 {
 	while (!list_empty(&manager->proofs))
 		free_proof(list_first(&manager->proofs, struct proof, node));
+	sd_event_source_disable_unref(take(manager->unasked_timer));
 }
 
 bool proof_check(struct proof *proof)

@@ -275,6 +275,116 @@ static void who_was_asked_elsewhere_has_time_to_be_listed(void **state)
 	wait_for_busy_unit(rig, &rig->units[0]);
 }
 
+/* ---- units that are not shown after the crash ---- */
+
+#define UNASKED_MS 2000
+
+static bool all_are_in(struct rig *rig)
+{
+	return status_of(rig).sessions_up == RIG_PORTALS;
+}
+
+static bool has_a_map(struct rig *rig)
+{
+	return status_of(rig).maps == 1;
+}
+
+/* Returns when that was. */
+static uint64_t crash_with_a_stuck_write(struct rig *rig)
+{
+	const uint64_t begun_us = now_us(rig);
+
+	rig->config->session.reinstate_timeout_ms = UNASKED_MS;
+	rig->units[0].stuck = true;
+	kill_and_restart(rig);
+	return begun_us;
+}
+
+static void assert_only_time_opens(struct rig *rig, uint64_t begun_us)
+{
+	bool waited;
+
+	rig_run(rig, has_a_map);
+	waited = now_us(rig) - begun_us < UNASKED_MS * 900; /* a slow host may have used the time up */
+	rig_run(rig, is_open);
+	assert_true(now_us(rig) - begun_us >= (UNASKED_MS - 1) * 1000);
+	if (waited)
+		assert_int_equal(events_about(rig, "map", "without proof"), 1);
+}
+
+/* As while its controller takes over. */
+static void a_unit_that_comes_late_is_waited_for(void **state)
+{
+	struct rig *rig = *state;
+	const struct manager_which all = { .all = true };
+	uint64_t begun_us;
+
+	rig_log_in(rig, &persistent);
+	rig->units[0].present = false;
+	begun_us = crash_with_a_stuck_write(rig);
+	rig_run(rig, all_are_in);
+	rig_run(rig, NULL);
+	rig->units[0].present = true;
+	assert_int_equal(manager_rescan(rig->manager, &all, NULL, NULL), 0);
+	assert_only_time_opens(rig, begun_us);
+}
+
+static void log_in_as(struct rig *rig, unsigned int portal, const char *initiator)
+{
+	const struct manager_login_options options = { .persistent = true, .initiator = initiator };
+	char name[32];
+	const char *const portals[] = { rig_portal_name(rig, portal, name) };
+	struct rig_answer answer;
+	struct manager_reply reply = rig_reply(&answer);
+
+	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, portals, 1, NULL, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	reply = rig_reply(&answer);
+	assert_int_equal(manager_login(rig->manager, RIG_TARGET, portals, 1, &options, &reply, NULL), 0);
+	rig_wait(rig, &answer);
+	assert_int_equal(answer.code, 0);
+}
+
+static bool was_told_elsewhere(struct rig *rig)
+{
+	return rig->portals[1].logins >= 3;
+}
+
+static void a_unit_that_the_other_initiator_lacks_is_waited_for(void **state)
+{
+	struct rig *rig = *state;
+	uint64_t begun_us;
+
+	rig->shown_to = "iqn.2026-01.org.example:a";
+	log_in_as(rig, 0, rig->shown_to);
+	log_in_as(rig, 1, "iqn.2026-01.org.example:b");
+	rig_run(rig, is_open);
+	rig->portals[0].manner = RIG_REFUSES;
+	begun_us = crash_with_a_stuck_write(rig);
+	rig_run(rig, was_told_elsewhere);
+	rig->portals[0].manner = RIG_ANSWERS;
+	assert_only_time_opens(rig, begun_us);
+}
+
+/* Its proofs live on, for the unit that is stuck. */
+static void so_is_one_that_comes_while_another_is_asked(void **state)
+{
+	struct rig *rig = *state;
+	const struct manager_which all = { .all = true };
+	uint64_t begun_us;
+
+	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig_log_in(rig, &persistent);
+	rig->units[1].present = false;
+	begun_us = crash_with_a_stuck_write(rig);
+	rig_run(rig, all_are_in);
+	rig_run(rig, NULL);
+	rig->units[1].present = true;
+	assert_int_equal(manager_rescan(rig->manager, &all, NULL, NULL), 0);
+	rig_run(rig, the_second_is_open);
+	assert_true(now_us(rig) - begun_us >= (UNASKED_MS - 1) * 1000);
+}
+
 /* ---- what is on disk ---- */
 
 static size_t count_rows(struct rig *rig)
@@ -437,6 +547,9 @@ int main(void)
 		ROW(a_map_that_is_not_open_yet_fails_nobody),
 		ROW(who_was_asked_elsewhere_has_time_to_be_probed),
 		ROW(who_was_asked_elsewhere_has_time_to_be_listed),
+		ROW(a_unit_that_comes_late_is_waited_for),
+		ROW(a_unit_that_the_other_initiator_lacks_is_waited_for),
+		ROW(so_is_one_that_comes_while_another_is_asked),
 		ROW(what_nobody_has_is_waited_for_once),
 		ROW(an_outage_that_lasts_leaves_nothing_to_ask),
 		ROW(a_new_login_is_asked_as_the_old_one),
