@@ -174,6 +174,13 @@ struct path {
 	uint64_t last_event_us;
 };
 
+/** Writes to a map's unit that a daemon left behind when it was killed. */
+enum map_recall {
+	MAP_RECALL_NONE,
+	MAP_RECALL_DUE,     /* there may be some, and the map was not open since */
+	MAP_RECALL_UNASKED, /* and a nexus of that daemon does not show the unit now */
+};
+
 /** What the store keeps of a map, whether it is there now or not. */
 struct map_record {
 	struct list node; /* in manager->map_records */
@@ -194,7 +201,7 @@ struct map_record {
 	size_t fence_count;
 	bool changing; /* new settings are on their way to disk */
 	bool bound;    /* services need it: it is missed, and waited for at boot */
-	bool unasked;  /* about writes of an earlier daemon: its map waits for manager->unasked_timer */
+	enum map_recall recall;
 };
 
 /** A unit that somebody attached or detached: by target and LUN, whatever session it is on. */

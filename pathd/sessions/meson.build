@@ -10,6 +10,7 @@ sessions_lib = static_library(
     'discovery.c',
     'proof-elsewhere.c',
     'proof-recall.c',
+    'proof-unasked.c',
     'proof.c',
     'former.c',
     'ipsec-commands.c',

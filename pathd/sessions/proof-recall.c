@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "manager/timer.h"
 #include "maps/port-switch.h"
 #include "pathd/log.h"
 
@@ -37,7 +36,9 @@ static void close_row(struct manager *manager, const struct store_isid *nexus)
 {
 	const struct store_change change = { .kind = STORE_CLOSE_NEXUS, .isid = *nexus };
 
-	manager_store(manager, &change, 1, NULL, NULL, NULL);
+	/* Else the next daemon would not wait. A row that is left over costs that one a wait. */
+	if (!unasked_behind(manager, nexus->target_name))
+		manager_store(manager, &change, 1, NULL, NULL, NULL);
 }
 
 static bool same_nexus(const struct store_isid *row, const char *initiator_name,
@@ -111,63 +112,14 @@ void proofs_close_nexuses(struct manager *manager)
 	}
 }
 
-/* ---- units that a nexus does not show now ---- */
-
-/* A target shows a unit at the same LUN on each of its sessions. */
-static const struct proof_unit *unit_behind(const struct proof *proof, const struct path *path)
-{
-	return strcmp(path->nexus->target, proof->row.target_name) == 0 ? proof_unit_at(proof, path->lun) : NULL;
-}
-
-/*
- * The nexus may have had more units than it has now: its controller is taking over, or they are not wanted
- * any more. Nobody was asked about these, so only time tells.
- */
-static void note_if_unasked(const struct proof *proof, struct map_record *record)
-{
-	const struct path *path;
-
-	if (!proof->manager->unasked_timer || !map_record_knows(record, proof->row.target_name))
-		return;
-	if (record->map)
-		list_for_each(path, &record->map->paths, in_map)
-			if (unit_behind(proof, path))
-				return;
-	record->unasked = true;
-}
-
-static int on_unasked_timer(sd_event_source *source, uint64_t usec, void *owner)
-{
-	struct manager *manager = owner;
-	struct map_record *record;
-
-	manager->unasked_timer = sd_event_source_disable_unref(source);
-	list_for_each(record, &manager->map_records, node) {
-		if (record->unasked && record->map && !record->map->published) {
-			events_emit(manager->events,
-				    &(struct event_subject){ .level = MANAGER_EVENT_WARNING, .noun = "map",
-							     .object = record->stored.name },
-				    "opens without proof that writes of before the daemon's start are over: a "
-				    "session to its target has not shown the unit (reinstate-timeout)");
-			map_touch(record->map);
-		}
-		record->unasked = false;
-	}
-	return 0;
-}
-
 /* ---- the next daemon ---- */
 
 void proofs_recall(struct manager *manager, const struct store_image *image)
 {
-	const uint32_t timeout_ms = manager->setup.config->session.reinstate_timeout_ms;
-
-	if (manager->setup.plane_ops->login_open || timeout_ms == 0 || image->open_nexus_count == 0)
+	if (manager->setup.plane_ops->login_open || manager->setup.config->session.reinstate_timeout_ms == 0 ||
+	    image->open_nexus_count == 0)
 		return;
-	if (timer_new(manager->setup.event, on_unasked_timer, manager, &manager->unasked_timer, NULL) == 0)
-		timer_set(manager->unasked_timer, manager_now_ms(manager) + timeout_ms);
-	else
-		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
+	unasked_begin(manager);
 	for (size_t i = 0; i < image->open_nexus_count; i++)
 		if (proof_recall(manager, &image->open_nexuses[i]) < 0)
 			log_line(LOG_LEVEL_ERROR, "no memory to ask %s about writes of before",
@@ -236,12 +188,12 @@ static bool may_have_written(const struct proof *proof, const struct map *map)
 	if (!proof->complete || !leads_to_target(proof, map))
 		return true;
 	list_for_each(path, &map->paths, in_map) {
-		const struct proof_unit *unit = unit_behind(proof, path);
+		const struct proof_unit *unit = proof_unit_behind(proof, path);
 
 		if (unit && !unit->over)
 			return true;
 	}
-	note_if_unasked(proof, map->record);
+	unasked_note(proof, map->record);
 	return false;
 }
 
@@ -254,7 +206,7 @@ static bool may_open(const struct map *map)
 		list_for_each(proof, &manager->proofs, node)
 			if (proof->recalled && may_have_written(proof, map))
 				return false;
-	return !map->record->unasked;
+	return !unasked_holds(manager, map->record);
 }
 
 static bool has_lost_writes(const struct map *map)
@@ -271,12 +223,22 @@ static bool has_lost_writes(const struct map *map)
 bool proofs_reconcile_next(struct manager *manager)
 {
 	struct map *map = maps_next_touched(manager);
+	struct map_record *record;
 
-	if (map && map->port_switch)
+	if (!map)
+		return false;
+	record = map->record;
+	if (map->port_switch)
 		map->port_switch->writes_lost = has_lost_writes(map);
-	if (map)
-		map_reconcile(map, may_open(map));
-	return map != NULL;
+	map_reconcile(map, may_open(map));
+	if (record->map && record->map->published)
+		unasked_on_open(manager, record);
+	return true;
+}
+
+bool proofs_hold_maps(const struct manager *manager)
+{
+	return manager->proofs_recalled > 0 || unasked_behind(manager, NULL);
 }
 
 void proof_let_maps_open(const struct proof *proof)
@@ -297,6 +259,6 @@ void proof_end_recalled(const struct proof *proof)
 	if (manager->closing)
 		return;
 	list_for_each(record, &manager->map_records, node)
-		note_if_unasked(proof, record);
+		unasked_note(proof, record);
 	proof_let_maps_open(proof);
 }

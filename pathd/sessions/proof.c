@@ -103,7 +103,7 @@ void proofs_free(struct manager *manager)
 {
 	while (!list_empty(&manager->proofs))
 		free_proof(list_first(&manager->proofs, struct proof, node));
-	sd_event_source_disable_unref(take(manager->unasked_timer));
+	unasked_end(manager);
 }
 
 bool proof_check(struct proof *proof)
@@ -246,7 +246,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		proof_unit_over(proof, unit, false);
 	}
 	if (!proof->complete && count(proof, NULL, proof->since_ms, &proof->silent, &late))
-		given_up = proof->complete = true;
+		given_up = proof->complete = proof->never_listed = true;
 	if (given_up)
 		tell_given_up(proof, late);
 	if (proof_check(proof)) {

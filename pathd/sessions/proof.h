@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * A proof: which writes of a lost nexus may still land, and who is asked about them. The plane holds
- * what was lost until it is told, unit by unit. For proof.c, proof-elsewhere.c and task-barrier.c.
+ * what was lost until it is told, unit by unit. For proof*.c and task-barrier.c.
  */
 #pragma once
 
@@ -53,6 +53,7 @@ struct proof {
 	struct store_isid row;   /* that it keeps in the state database while no session does */
 	bool complete;           /* ->units are all that there are; a recalled one learns them */
 	unsigned int silent;     /* until then: as of a unit */
+	bool never_listed;       /* time made it complete, and an event has said so */
 	sd_event_source *timer;
 	struct proof_elsewhere elsewhere;
 	struct proof_unit *units;
@@ -80,6 +81,21 @@ void proof_let_maps_open(const struct proof *proof);
 void proof_end_recalled(const struct proof *proof);
 /** The same for every proof: nobody need ask about its writes any more. */
 void proof_close_row(const struct proof *proof);
+
+/* proof-unasked.c */
+/** The daemon starts and has found rows: the maps that it knows by now may have writes of before. */
+void unasked_begin(struct manager *manager);
+void unasked_end(struct manager *manager);
+/** The unit of a recalled proof that @path, of any session, leads to; NULL: none of them. */
+const struct proof_unit *proof_unit_behind(const struct proof *proof, const struct path *path);
+/** A recalled proof is complete: where the unit of @record is not among its units, only time tells. */
+void unasked_note(const struct proof *proof, struct map_record *record);
+/** Must the map of @record wait for that time? */
+bool unasked_holds(const struct manager *manager, const struct map_record *record);
+/** Must any map of this target? NULL: of whichever. */
+bool unasked_behind(const struct manager *manager, const char *target_name);
+/** The map of @record is open. */
+void unasked_on_open(struct manager *manager, struct map_record *record);
 
 /* proof-elsewhere.c */
 void proof_elsewhere_stop(struct proof *proof);

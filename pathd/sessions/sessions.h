@@ -303,6 +303,8 @@ void session_close_nexus(struct session *session);
 void proofs_close_nexuses(struct manager *manager);
 /** What an earlier daemon left open. */
 void proofs_recall(struct manager *manager, const struct store_image *image);
+/** May a map be shut for these? Then its clients are not known. */
+bool proofs_hold_maps(const struct manager *manager);
 /** The session is new: one of these may be its own. */
 void proof_claim(struct session *session);
 /** All its units are known. */

@@ -332,7 +332,7 @@ static void log_out(struct manager *manager, const struct login_record *record, 
 /* While it is not known which maps were there before the daemon, nobody knows who uses them. */
 static bool knows_users(const struct manager *manager)
 {
-	return !manager->adoption.running && manager->proofs_recalled == 0;
+	return !manager->adoption.running && !proofs_hold_maps(manager);
 }
 
 void wishes_log_out(struct manager *manager, struct command *whole)

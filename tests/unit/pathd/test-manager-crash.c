@@ -130,6 +130,7 @@ static void time_tells_where_nobody_else_can(void **state)
 	kill_and_restart(rig);
 	rig_run(rig, is_open);
 	assert_true(now_us(rig) - begun_us >= 499000); /* deadlines are whole milliseconds */
+	assert_int_equal(events_about(rig, "map", "without proof"), 0); /* the session has said it */
 }
 
 static bool all_are_given_up(struct rig *rig)
@@ -300,6 +301,11 @@ static uint64_t crash_with_a_stuck_write(struct rig *rig)
 	return begun_us;
 }
 
+static void assert_time_is_over(struct rig *rig, uint64_t begun_us)
+{
+	assert_true(now_us(rig) - begun_us >= (UNASKED_MS - 1) * 1000);
+}
+
 static void assert_only_time_opens(struct rig *rig, uint64_t begun_us)
 {
 	bool waited;
@@ -307,26 +313,89 @@ static void assert_only_time_opens(struct rig *rig, uint64_t begun_us)
 	rig_run(rig, has_a_map);
 	waited = now_us(rig) - begun_us < UNASKED_MS * 900; /* a slow host may have used the time up */
 	rig_run(rig, is_open);
-	assert_true(now_us(rig) - begun_us >= (UNASKED_MS - 1) * 1000);
+	assert_time_is_over(rig, begun_us);
 	if (waited)
 		assert_int_equal(events_about(rig, "map", "without proof"), 1);
+}
+
+/* The unit is shown when all sessions have had their lists. Returns when the crash was. */
+static uint64_t crash_and_show_late(struct rig *rig, struct rig_unit *unit)
+{
+	const struct manager_which all = { .all = true };
+	uint64_t begun_us;
+
+	unit->present = false;
+	begun_us = crash_with_a_stuck_write(rig);
+	rig_run(rig, all_are_in);
+	rig_run(rig, NULL);
+	unit->present = true;
+	assert_int_equal(manager_rescan(rig->manager, &all, NULL, NULL), 0);
+	return begun_us;
 }
 
 /* As while its controller takes over. */
 static void a_unit_that_comes_late_is_waited_for(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which all = { .all = true };
+
+	rig_log_in(rig, &persistent);
+	assert_only_time_opens(rig, crash_and_show_late(rig, &rig->units[0]));
+}
+
+/* The proofs live on, for the unit that is stuck. */
+static void so_is_one_that_comes_while_another_is_asked(void **state)
+{
+	struct rig *rig = *state;
+	uint64_t begun_us;
+
+	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig_log_in(rig, &persistent);
+	begun_us = crash_and_show_late(rig, &rig->units[1]);
+	rig_run(rig, the_second_is_open);
+	assert_time_is_over(rig, begun_us);
+}
+
+static void a_unit_that_is_new_is_not(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, &persistent);
+	rig->units[1] = (struct rig_unit){ .naa = 2, .blocks = 4096 };
+	crash_and_show_late(rig, &rig->units[1]);
+	rig_run(rig, the_second_is_open);
+	assert_int_equal(events_about(rig, "map", "without proof"), 0);
+}
+
+static void an_orderly_restart_does_not_end_that_wait(void **state)
+{
+	struct rig *rig = *state;
 	uint64_t begun_us;
 
 	rig_log_in(rig, &persistent);
-	rig->units[0].present = false;
-	begun_us = crash_with_a_stuck_write(rig);
+	begun_us = crash_and_show_late(rig, &rig->units[0]);
+	rig_run(rig, has_a_map);
+	rig_restart(rig);
 	rig_run(rig, all_are_in);
 	rig_run(rig, NULL);
-	rig->units[0].present = true;
-	assert_int_equal(manager_rescan(rig->manager, &all, NULL, NULL), 0);
-	assert_only_time_opens(rig, begun_us);
+	if (is_open(rig))
+		assert_time_is_over(rig, begun_us);
+}
+
+static void another_unit_at_its_lun_does_not_tell_for_it(void **state)
+{
+	struct rig *rig = *state;
+	uint64_t begun_us;
+
+	rig->units[0].blocks = rig->units[1].blocks = 2048; /* the_second_is_open() looks for that size */
+	rig_log_in(rig, &persistent);
+	rig->units[RIG_LUNS - 1] = (struct rig_unit){ .naa = 7, .blocks = 4096 };
+	rig->other_unit = 1U << 1;
+	rig->config->session.reinstate_timeout_ms = UNASKED_MS;
+	begun_us = now_us(rig);
+	kill_and_restart(rig);
+	rig_run(rig, the_second_is_open);
+	assert_time_is_over(rig, begun_us);
+	assert_int_equal(events_about(rig, "map", "without proof"), 1);
 }
 
 static void log_in_as(struct rig *rig, unsigned int portal, const char *initiator)
@@ -364,25 +433,6 @@ static void a_unit_that_the_other_initiator_lacks_is_waited_for(void **state)
 	rig_run(rig, was_told_elsewhere);
 	rig->portals[0].manner = RIG_ANSWERS;
 	assert_only_time_opens(rig, begun_us);
-}
-
-/* Its proofs live on, for the unit that is stuck. */
-static void so_is_one_that_comes_while_another_is_asked(void **state)
-{
-	struct rig *rig = *state;
-	const struct manager_which all = { .all = true };
-	uint64_t begun_us;
-
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, &persistent);
-	rig->units[1].present = false;
-	begun_us = crash_with_a_stuck_write(rig);
-	rig_run(rig, all_are_in);
-	rig_run(rig, NULL);
-	rig->units[1].present = true;
-	assert_int_equal(manager_rescan(rig->manager, &all, NULL, NULL), 0);
-	rig_run(rig, the_second_is_open);
-	assert_true(now_us(rig) - begun_us >= (UNASKED_MS - 1) * 1000);
 }
 
 /* ---- what is on disk ---- */
@@ -550,6 +600,9 @@ int main(void)
 		ROW(a_unit_that_comes_late_is_waited_for),
 		ROW(a_unit_that_the_other_initiator_lacks_is_waited_for),
 		ROW(so_is_one_that_comes_while_another_is_asked),
+		ROW(a_unit_that_is_new_is_not),
+		ROW(an_orderly_restart_does_not_end_that_wait),
+		ROW(another_unit_at_its_lun_does_not_tell_for_it),
 		ROW(what_nobody_has_is_waited_for_once),
 		ROW(an_outage_that_lasts_leaves_nothing_to_ask),
 		ROW(a_new_login_is_asked_as_the_old_one),
