@@ -8,7 +8,7 @@ pathd() { # PLANE NAME [PREFIX…]
 	local plane=$1 name=$2
 	shift 2
 	mkdir -p "$work/$name"
-	"$@" timeout 20 "$scenario_build/pathd/pathd" --plane "$plane" --run-dir "$work/$name/run" \
+	"$@" timeout 200 "$scenario_build/pathd/pathd" --plane "$plane" --run-dir "$work/$name/run" \
 		--state-dir "$work/$name/state" >"$work/$name.log" 2>&1 &
 	wait_until 10 grep -qE 'is ready|plane=kernel:' "$work/$name.log"
 	kill -TERM $! 2>/dev/null
