@@ -59,7 +59,7 @@ end_spawned() { # PID [SIGNAL]
 		for _ in $(seq 200); do
 			kill -0 "$pid" 2>/dev/null || break
 			sleep 0.05
-		done
+		done 2>/dev/null # the shell tells of a child that was killed
 		kill -9 "$pid" 2>/dev/null
 	fi
 	wait "$pid" 2>/dev/null
