@@ -166,21 +166,11 @@ void map_place_waiting(const struct map *map)
 
 /* ---- the map ---- */
 
-static bool has_target(const struct map *map, const struct nexus *nexus)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (strcmp(path->nexus->target, nexus->target) == 0)
-			return true;
-	return false;
-}
-
 static bool is_nearer(const struct map *map, const struct map *than, const struct nexus *nexus)
 {
-	const bool has = has_target(map, nexus);
+	const bool has = map_has_target(map, nexus->target);
 
-	return has == has_target(than, nexus) ? map->id < than->id : has;
+	return has == map_has_target(than, nexus->target) ? map->id < than->id : has;
 }
 
 static const char *refusal_hint(int code)

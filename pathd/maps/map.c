@@ -54,6 +54,16 @@ struct path *map_path(const struct map *map, uint32_t path_id)
 	return NULL;
 }
 
+bool map_has_target(const struct map *map, const char *target_name)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (strcmp(path->nexus->target, target_name) == 0)
+			return true;
+	return false;
+}
+
 struct map *map_find(struct manager *manager, const char *name)
 {
 	struct map *map;

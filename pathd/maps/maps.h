@@ -358,6 +358,8 @@ void map_follow_capacity(struct map *map);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
 /** One of its paths; NULL: it has no such path. */
 struct path *map_path(const struct map *map, uint32_t path_id);
+/** Does one of its paths lead to this target? */
+bool map_has_target(const struct map *map, const char *target_name);
 /** What the kernel calls it, in @name; "" while it has none. */
 const char *map_device(const struct map *map, char name[32]);
 struct map *map_find(struct manager *manager, const char *name);

@@ -169,23 +169,13 @@ void proof_on_settled(struct session *session)
 
 /* ---- the maps ---- */
 
-static bool leads_to_target(const struct proof *proof, const struct map *map)
-{
-	const struct path *path;
-
-	list_for_each(path, &map->paths, in_map)
-		if (strcmp(path->nexus->target, proof->row.target_name) == 0)
-			return true;
-	return false;
-}
-
 static bool may_have_written(const struct proof *proof, const struct map *map)
 {
 	const struct path *path;
 
 	if (!map_record_knows(map->record, proof->row.target_name))
 		return false;
-	if (!proof->complete || !leads_to_target(proof, map))
+	if (!proof->complete || !map_has_target(map, proof->row.target_name))
 		return true;
 	list_for_each(path, &map->paths, in_map) {
 		const struct proof_unit *unit = proof_unit_behind(proof, path);
