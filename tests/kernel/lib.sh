@@ -81,19 +81,9 @@ start_udev() {
 		done
 		;;
 	esac
-	spawn udevd.log /lib/systemd/systemd-udevd
-	udevd_pid=$spawned
-	wait_until 10 test -S /run/udev/control || not_ok "udevd starts" "$(tail -1 "$work/udevd.log")"
-}
-# udevd drops an order that comes before it has asked the kernel who sends it, and udevadm does not notice.
-tell_udev() { # OPTION… of udevadm control
-	local dropped try
-	for try in 1 2 3 4 5; do
-		dropped=$(grep -c 'Invalid sender' "$work/udevd.log")
-		udevadm control "$@" || return
-		[ "$(grep -c 'Invalid sender' "$work/udevd.log")" != "$dropped" ] || return 0
-	done
-	return 1
+	spawn udevd.log perl "$kernel_lib/udev-socket.pl" /lib/systemd/systemd-udevd
+	wait_until 10 test -S /run/udev/control && udevadm control --ping ||
+		not_ok "udevd starts" "$(tail -1 "$work/udevd.log")"
 }
 settle() { udevadm settle --timeout="${1:-30}"; }
 

@@ -26,7 +26,7 @@ hidden_disks() { grep -l PATHD_PATH=1 /run/udev/data/b8:* | wc -l; }
 network 2
 start_udev
 rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules # both have theirs
-tell_udev --reload
+udevadm control --reload
 for name in far pair single; do
 	lio_disk $name 64
 done

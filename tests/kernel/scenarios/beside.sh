@@ -37,7 +37,7 @@ start_udev
 rm -f /etc/udev/rules.d/60-multipath.rules # multipath -u runs for each event, as on a usual host
 version=$("$scenario_build/tools/pathctl" --version)
 sed -i "s/@version@/${version#pathctl }/" /etc/udev/rules.d/*-pathd.rules # as meson installs them
-tell_udev --reload
+udevadm control --reload
 mkdir -p "$pathd_state" /etc/pathd
 : >"$work/pathd.conf"
 ln -sf "$work/pathd.conf" /etc/pathd/pathd.conf # where doctor reads it

@@ -12,7 +12,7 @@ needs multipathd iscsid
 network 2
 start_udev
 rm -f /etc/udev/rules.d/*{multipath,mpath,iscsi}*.rules # both have theirs
-tell_udev --reload
+udevadm control --reload
 lio_disk one 64
 lio_target "$iqn" 2 one
 lio_chap 1 host-user initiator-secret

@@ -56,11 +56,11 @@ version_3() {
 			-e 's/^IMPORT\{db\}="DM_UDEV_DISABLE_OTHER_RULES_FLAG"/IMPORT{db}="DM_COOKIE_DISABLE_OTHER_RULES_FLAG"/' \
 			"/lib/udev/rules.d/$name.rules" >"/etc/udev/rules.d/$name.rules"
 	done
-	tell_udev --reload
+	udevadm control --reload
 }
 version_2() {
 	rm /etc/udev/rules.d/{55-dm,60-persistent-storage-dm}.rules
-	tell_udev --reload
+	udevadm control --reload
 }
 reads() { awk '{ print $1 }' "/sys/block/$map/stat"; }
 map_table="0 131072 multipath 1 queue_if_no_path 0 1 1 round-robin 0 2 1 8:0 1 8:16 1"

@@ -96,18 +96,18 @@ check "no disk is left" wait_until 60 no_disks
 node=$(ctl unit attach "$iqn" 4)
 settle
 entry=/run/udev/data/b$(dmsetup info -c --noheadings -o major,minor "${node##*/}")
-tell_udev --stop-exec-queue
+udevadm control --stop-exec-queue
 check "detach" ctl unit detach "$iqn" 4
 rm "$entry"
 refused "a link that udev is about to remove is not printed" "pathctl:" 1 ctl unit attach "$iqn" 4 --within 3s
-tell_udev --start-exec-queue
+udevadm control --start-exec-queue
 check "detach" ctl unit detach "$iqn" 4
 settle
 
 # Nor by the next daemon, which does not know when the map was made.
 node=$(ctl unit attach "$iqn" 4)
 settle
-tell_udev --stop-exec-queue
+udevadm control --stop-exec-queue
 check "detach" ctl unit detach "$iqn" 4
 ctl unit attach "$iqn" 4 --within 2m >"$work/out" 2>&1 &
 check "the map is made anew" wait_until 60 has_active "${node##*/}" 2
@@ -118,7 +118,7 @@ check "and taken over" wait_until 60 has_usable "${node##*/}" 2
 refused "the link of the map before is not printed" "pathctl:" 1 ctl unit attach "$iqn" 4 --within 3s
 check "the hint is udev, not the network" \
 	wait_until 10 eval 'ctl unit attach "$iqn" 4 --within 1s 2>&1 | grep -q "udev may be behind"'
-tell_udev --start-exec-queue
+udevadm control --start-exec-queue
 equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
 check "detach" ctl unit detach "$iqn" 4
 settle
@@ -128,20 +128,20 @@ hold_at() { # ACTION [DEVICE]
 	echo "KERNEL==\"${2:-dm-*}\", ACTION==\"$1\", PROGRAM=\"/usr/bin/flock $work/gate /bin/true\"" >/etc/udev/rules.d/01-gate.rules
 	exec {gate}>"$work/gate"
 	flock "$gate"
-	tell_udev --reload --start-exec-queue
+	udevadm control --reload --start-exec-queue
 	check "udev has come to the event $1" wait_until 60 grep -q -- '-> FLOCK' /proc/locks
 }
 go_on() {
 	flock -u "$gate"
 	exec {gate}>&-
 	rm /etc/udev/rules.d/01-gate.rules
-	tell_udev --reload
+	udevadm control --reload
 	settle
 }
 
 # A map that lived for so short a time that udev meets it after the next one is made. From its events udev makes the
 # link of the next one, before it writes its database; and removes it again.
-tell_udev --stop-exec-queue
+udevadm control --stop-exec-queue
 for step in first second; do
 	ctl unit attach "$iqn" 4 --within 2m >"$work/out" 2>&1 &
 	check "the $step map is made" wait_until 60 has_active "${node##*/}" 2
@@ -156,7 +156,7 @@ settle
 
 # The event of a path brings the map's name along. By now that may be another device's, and the number another unit's.
 own=dm-$(dmsetup info -c --noheadings -o minor "${node##*/}") # its partition has events and links, too
-tell_udev --stop-exec-queue
+udevadm control --stop-exec-queue
 dmsetup message "${node##*/}" 0 "fail_path $(dmsetup table "${node##*/}" | grep -o -m1 ' 8:[0-9]*' | head -n 1)"
 check "detach" ctl unit detach "$iqn" 4
 hold_at remove "$own"
@@ -250,7 +250,7 @@ nodes_open() { find "/proc/$pathd_pid/fd" -lname '/dev/s[dg]*' -o -lname '/dev/d
 for rule in /lib/udev/rules.d/*.rules; do
 	[[ $rule =~ dm|kpartx|default|60-block ]] || echo "${rule##*/}"
 done | (cd /etc/udev/rules.d && xargs touch)
-tell_udev --reload
+udevadm control --reload
 echo "# $rounds rounds, $manner, seed $seed"
 RANDOM=$seed
 : >"$work/done"; : >"$work/failed"

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Runs udevd with its control socket, as systemd-udevd-control.socket does: udev-socket.pl PROGRAM
+# On a socket of its own, udevd asks for the sender only after accept(), and drops an order that came in between.
+use strict;
+use Socket;
+
+$^F = 3; # stays open in the program
+socket(my $control, AF_UNIX, SOCK_SEQPACKET, 0) or die "socket: $!\n";
+fileno($control) == 3 or die "descriptor 3 is taken\n";
+setsockopt($control, SOL_SOCKET, SO_PASSCRED, 1) or die "SO_PASSCRED: $!\n";
+bind($control, pack_sockaddr_un("/run/udev/control")) && listen($control, SOMAXCONN) or die "listen: $!\n";
+@ENV{qw(LISTEN_PID LISTEN_FDS)} = ($$, 1);
+exec(@ARGV) or die "$ARGV[0]: $!\n";
