@@ -79,6 +79,7 @@ struct session_identity {
 	bool isid_stored;      /* on disk: may be used */
 	bool isid_pending;     /* on its way there */
 	bool open;             /* on disk: its nexus may have writes */
+	uint32_t open_group;   /* and where: as struct store_open_nexus has it */
 	const char *initiator_name; /* of node_keep_name() */
 	struct iscsi_address address; /* as asked, with its tag */
 	char *portal;                 /* its text; owned */

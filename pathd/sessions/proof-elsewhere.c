@@ -19,11 +19,18 @@
 
 #define ATTEMPT_MS 1000 /* our limit for each login */
 
-static bool same_group(const struct session *a, const struct session *b)
+/* A row may be without a group: then it is the one of its portal. */
+static bool is_lost_group(const struct proof *proof, uint32_t portal_group)
 {
-	return a->target == b->target && a->identity.address.has_tag &&
-	       b->identity.address.has_tag &&
-	       a->identity.address.tag == b->identity.address.tag;
+	const uint32_t lost = proof->portal_group != STORE_GROUP_UNKNOWN ? proof->portal_group :
+									   session_portal_group(proof->session);
+
+	return portal_group == lost && lost != STORE_GROUP_UNKNOWN;
+}
+
+static bool same_group(const struct proof *proof, const struct session *other)
+{
+	return other->target == proof->session->target && is_lost_group(proof, session_portal_group(other));
 }
 
 static struct proof_way way_of(const struct session *session)
@@ -80,7 +87,7 @@ static void list_ways(struct proof *proof)
 
 		if (elsewhere->count == PROOF_WAYS_MAX)
 			return;
-		if (other->nexus.number == 0 || !same_group(lost, other) ||
+		if (other->nexus.number == 0 || !same_group(proof, other) ||
 		    same_way(&lost_way, &way) || listed(elsewhere, &way))
 			continue;
 		if (learns && !knows_units(other))
@@ -190,8 +197,7 @@ static void ask(struct proof *proof, int fd, const struct iscsi_negotiated *nego
 	proof->elsewhere.parts = 0;
 	/* The portal changed its group, or led elsewhere by a redirect. */
 	proof->elsewhere.same_nexus =
-		!proof->moved && negotiated->has_portal_group &&
-		negotiated->portal_group == proof->session->identity.address.tag;
+		negotiated->has_portal_group && is_lost_group(proof, negotiated->portal_group);
 	if (raise_barrier(proof, fd, negotiated) < 0)
 		try_next(proof);
 }
@@ -260,7 +266,7 @@ bool proof_elsewhere(struct session *session)
 {
 	struct proof *proof = session->proof;
 
-	if (!proof || proof->moved || proof_elsewhere_runs(proof) || session->retry.proof_tried)
+	if (!proof || proof_has_moved(proof) || proof_elsewhere_runs(proof) || session->retry.proof_tried)
 		return false;
 	list_ways(proof);
 	return log_in_next(proof);

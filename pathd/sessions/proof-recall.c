@@ -34,7 +34,7 @@ void session_name_nexus(const struct session *session, struct store_isid *out)
 
 static void close_row(struct manager *manager, const struct store_isid *nexus)
 {
-	const struct store_change change = { .kind = STORE_CLOSE_NEXUS, .isid = *nexus };
+	const struct store_change change = { .kind = STORE_CLOSE_NEXUS, .open_nexus.key = *nexus };
 
 	/* Else the next daemon would not wait. A row that is left over costs that one a wait. */
 	if (!unasked_behind(manager, nexus->target_name))
@@ -55,18 +55,57 @@ static bool is_of(const struct proof *proof, const struct session *session)
 					     session->target->name, session->identity.slot);
 }
 
+void session_open_nexus(struct session *session, struct store_open_nexus *out)
+{
+	const struct proof *proof;
+
+	session_name_nexus(session, &out->key);
+	out->portal_group = session_portal_group(session);
+	list_for_each(proof, &session->nexus.manager->proofs, node)
+		if (proof->session == session || is_of(proof, session))
+			out->portal_group = proof_join_groups(out->portal_group, proof->portal_group);
+	session->identity.open_group = out->portal_group;
+}
+
+/* Writes do not wait for it: a redirect is how some targets fail over. */
+void session_note_group(struct session *session)
+{
+	struct store_change change = { .kind = STORE_OPEN_NEXUS };
+	const uint32_t before = session->identity.open_group;
+
+	if (!session->identity.open || !session_leaves_writes(session))
+		return;
+	session_open_nexus(session, &change.open_nexus);
+	if (change.open_nexus.portal_group != before)
+		manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
+}
+
+static struct session *heir_of(const struct proof *proof)
+{
+	struct session *session;
+
+	if (proof->session)
+		return proof->session;
+	list_for_each(session, &proof->manager->sessions, node)
+		if (is_of(proof, session))
+			return session;
+	return NULL;
+}
+
 void proof_close_row(const struct proof *proof)
 {
 	const struct store_isid *row = &proof->row;
 	const struct manager *manager = proof->manager;
-	const struct session *session;
+	struct session *heir;
 	const struct proof *other;
 
-	if (manager->closing || proof->session || !*row->target_name)
+	if (manager->closing || (!proof->session && !*row->target_name))
 		return;
-	list_for_each(session, &manager->sessions, node)
-		if (is_of(proof, session))
-			return;
+	heir = heir_of(proof);
+	if (heir) {
+		session_note_group(heir);
+		return;
+	}
 	list_for_each(other, &manager->proofs, node)
 		if (!other->session && same_nexus(row, other->row.initiator_name,
 						  other->row.target_name, other->row.slot))
@@ -123,7 +162,7 @@ void proofs_recall(struct manager *manager, const struct store_image *image)
 	for (size_t i = 0; i < image->open_nexus_count; i++)
 		if (proof_recall(manager, &image->open_nexuses[i]) < 0)
 			log_line(LOG_LEVEL_ERROR, "no memory to ask %s about writes of before",
-				 image->open_nexuses[i].target_name);
+				 image->open_nexuses[i].key.target_name);
 }
 
 void proof_claim(struct session *session)
@@ -137,6 +176,7 @@ void proof_claim(struct session *session)
 		proof->session_id = session->nexus.id;
 		session->proof = proof;
 		session->identity.open = true;
+		session->identity.open_group = proof->portal_group;
 		return;
 	}
 }

@@ -37,6 +37,20 @@ static uint32_t limit_ms(const struct manager *manager)
 	return held_ms > 0 ? MIN_OF(held_ms, (uint32_t)PROOF_MAX_MS) : PROOF_MAX_MS;
 }
 
+uint32_t proof_join_groups(uint32_t a, uint32_t b)
+{
+	if (a == STORE_GROUP_UNKNOWN)
+		return b;
+	return b == a || b == STORE_GROUP_UNKNOWN ? a : STORE_GROUP_SEVERAL;
+}
+
+uint32_t session_portal_group(const struct session *session)
+{
+	const struct iscsi_address *address = &session->identity.address;
+
+	return address->has_tag ? address->tag : STORE_GROUP_UNKNOWN;
+}
+
 /* ---- the end ---- */
 
 static void tell_plane(const struct proof *proof, const uint64_t *lun)
@@ -141,7 +155,7 @@ static bool asks_at_path(const struct proof *proof, const struct proof_unit *uni
 /* @unit: NULL: somebody who knows which there are. */
 static bool somebody_answers(const struct proof *proof, const struct proof_unit *unit)
 {
-	if (!proof->session || proof->moved)
+	if (!proof->session || proof_has_moved(proof))
 		return false;
 	if (proof->session->nexus.number != 0)
 		return unit ? asks_at_path(proof, unit) : proof->reinstated;
@@ -322,7 +336,7 @@ static int add_units(struct proof *proof, const uint64_t *luns, size_t count)
 	return code;
 }
 
-static struct proof *proof_new(struct manager *manager)
+static struct proof *proof_new(struct manager *manager, uint32_t portal_group)
 {
 	struct proof *proof = calloc(1, sizeof(*proof));
 
@@ -331,27 +345,29 @@ static struct proof *proof_new(struct manager *manager)
 		return NULL;
 	}
 	proof->manager = manager;
+	proof->portal_group = portal_group;
 	proof->since_ms = manager_now_ms(manager);
 	list_append(&manager->proofs, &proof->node);
 	set_timer(proof);
 	return proof;
 }
 
-int proof_recall(struct manager *manager, const struct store_isid *nexus)
+int proof_recall(struct manager *manager, const struct store_open_nexus *nexus)
 {
-	struct proof *proof = proof_new(manager);
+	struct proof *proof = proof_new(manager, nexus->portal_group);
 
 	if (!proof)
 		return -ENOMEM;
 	proof->recalled = true;
-	proof->row = *nexus;
+	proof->row = nexus->key;
 	manager->proofs_recalled++;
 	return 0;
 }
 
 static struct proof *proof_of(struct session *session)
 {
-	struct proof *proof = session->proof ? session->proof : proof_new(session->nexus.manager);
+	struct proof *proof = session->proof ? session->proof :
+					       proof_new(session->nexus.manager, session_portal_group(session));
 
 	if (!proof)
 		return NULL;
@@ -391,7 +407,7 @@ bool proof_can_ask(const struct session *session)
 {
 	const struct proof *proof = session->proof;
 
-	return proof && proof->complete && !proof->moved;
+	return proof && proof->complete && !proof_has_moved(proof);
 }
 
 void proof_on_unheld(const struct session *session, const struct fault *fault)
@@ -418,16 +434,16 @@ void proof_leave(struct session *session)
 	session->proof = NULL;
 }
 
-/* Once elsewhere, a later login there is the same nexus as that one, and not as the one before. */
-void proof_on_login(struct session *session, bool same_nexus)
+/* Only a login to the same portal group is the same nexus; once elsewhere, no later one tells for both. */
+void proof_on_login(struct session *session)
 {
 	struct proof *proof = session->proof;
 
 	if (!proof)
 		return;
 	stop_asking(proof);
-	proof->moved |= !same_nexus;
-	proof->reinstated = !proof->moved;
+	proof->portal_group = proof_join_groups(proof->portal_group, session_portal_group(session));
+	proof->reinstated = !proof_has_moved(proof);
 }
 
 void proof_on_login_failure(struct session *session, bool slow)

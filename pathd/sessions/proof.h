@@ -44,8 +44,8 @@ struct proof {
 	struct session *session; /* NULL: it has ended, and only time is left */
 	uint32_t session_id;
 	uint32_t nexus;          /* that was lost; those before it count, too; 0: only an earlier daemon's */
+	uint32_t portal_group;   /* that these were in: a tag, or STORE_GROUP_… */
 	bool reinstated;         /* the session is in again as the same nexus */
-	bool moved;              /* it is another nexus now, or will be, and cannot tell */
 	bool slow;               /* so was the last login that failed: somebody is there */
 	uint64_t since_ms;
 	bool told;               /* that it takes long */
@@ -60,6 +60,17 @@ struct proof {
 	size_t count;
 };
 
+/** The session has been another nexus since, and cannot tell. */
+static inline bool proof_has_moved(const struct proof *proof)
+{
+	return proof->portal_group == STORE_GROUP_SEVERAL;
+}
+
+/** Where writes are that went to @a or to @b, each a portal group tag or STORE_GROUP_…. */
+uint32_t proof_join_groups(uint32_t a, uint32_t b);
+/** Of its last login, or that its portal is said to have; or STORE_GROUP_UNKNOWN. */
+uint32_t session_portal_group(const struct session *session);
+
 /** NULL: the unit is none of these. */
 struct proof_unit *proof_unit_at(const struct proof *proof, uint64_t lun);
 /** A barrier for it is out, through whichever portal, or is not. */
@@ -72,7 +83,7 @@ bool proof_check(struct proof *proof);
 /** A unit that may have writes of before; not known by a path where @path_id is 0. */
 int proof_add_unit(struct proof *proof, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
 /** One for a nexus that an earlier daemon left open. Returns 0 or -ENOMEM. */
-int proof_recall(struct manager *manager, const struct store_isid *nexus);
+int proof_recall(struct manager *manager, const struct store_open_nexus *nexus);
 
 /* proof-recall.c */
 /** Some of what a recalled proof is for may be over: maps that waited for it look again. */

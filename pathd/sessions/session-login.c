@@ -213,15 +213,6 @@ static void remember_link(struct session *session, const struct login_result *re
 	remember_chap(session, negotiated->chap_algorithm);
 }
 
-/* Only a login to the same portal group is the same nexus: elsewhere it gives up nothing. */
-static bool reinstates(const struct session *session, const struct iscsi_negotiated *now)
-{
-	const struct iscsi_negotiated *before = session->link.negotiated;
-
-	return !before || !before->has_portal_group || !now->has_portal_group ||
-	       before->portal_group == now->portal_group;
-}
-
 /*
  * A plane that keeps the session sends what it holds as soon as that is in again. So while lost
  * writes may still land, a login is the manager's own, and ends when the units have been asked. So it is,
@@ -249,8 +240,9 @@ static void on_success(struct session *session, const struct login_result *resul
 		on_own_login(session, result);
 		return;
 	}
-	proof_on_login(session, reinstates(session, result->negotiated));
 	remember_link(session, result);
+	proof_on_login(session);
+	session_note_group(session);
 	if (attach(session, result, &fault) < 0) {
 		session->retry.fault = fault;
 		session_wait(session, ISCSI_LOGIN_RETRY_SOON);

@@ -93,7 +93,7 @@ int session_store_isid(struct session *session, struct fault *fault)
 	change->session_id = session->nexus.id;
 	name_isid(session, &session->identity.isid, &change->isid);
 	puts[0].isid = change->isid;
-	puts[1].isid = change->isid;
+	session_open_nexus(session, &puts[1].open_nexus);
 	code = manager_store(session->nexus.manager, puts, session_leaves_writes(session) ? 2 : 1,
 			     on_isid_stored, change, fault);
 	if (code < 0)

@@ -278,8 +278,8 @@ uint32_t silence_ms(const struct session *session, const struct plane_session_ti
 /* proof.c */
 /** The session lost this nexus: writes that were lost with it are held until all is proven. */
 void proof_begin(struct session *session, uint32_t nexus);
-/** The session is in again. @same_nexus: its paths tell, once they were probed; else only time does. */
-void proof_on_login(struct session *session, bool same_nexus);
+/** The session is in again. In the same portal group its paths tell, once they were probed; else only time does. */
+void proof_on_login(struct session *session);
 /** @slow: as in struct login_result. */
 void proof_on_login_failure(struct session *session, bool slow);
 /** The path was probed on the present nexus. */
@@ -297,6 +297,10 @@ void proofs_free(struct manager *manager);
 bool session_leaves_writes(const struct session *session);
 /** The key of that row, without an ISID. */
 void session_name_nexus(const struct session *session, struct store_isid *out);
+/** That row as it is to be now; the caller stores it. */
+void session_open_nexus(struct session *session, struct store_open_nexus *out);
+/** Its writes may be in other portal groups than that row says. */
+void session_note_group(struct session *session);
 /** It ends, and has no writes on their way. */
 void session_close_nexus(struct session *session);
 /** The daemon ends: the same for all sessions. The plane takes nothing more but close(). */

@@ -222,9 +222,9 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_REPLACE_ISID:
 		return replace_isid(database, &change->isid, fault);
 	case STORE_OPEN_NEXUS:
-		return store_table_put(database, &store_open_nexuses, &change->isid, fault);
+		return store_table_put(database, &store_open_nexuses, &change->open_nexus, fault);
 	case STORE_CLOSE_NEXUS:
-		return close_nexus(database, &change->isid, fault);
+		return close_nexus(database, &change->open_nexus.key, fault);
 	case STORE_PUT_MAP:
 		return store_table_put(database, &store_maps, &change->map, fault);
 	case STORE_REMOVE_MAP:

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* How the database looks. A change of it is a new version: append a step, never edit one. */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -216,6 +217,9 @@ static const char ipsec_portals[] =
 	"CREATE TABLE IF NOT EXISTS ipsec_portals (host TEXT NOT NULL, port INTEGER NOT NULL, "
 	"	secret BLOB, PRIMARY KEY (host, port));";
 
+static const char group_column[] = "INTEGER NOT NULL DEFAULT 65536";
+static_assert(STORE_GROUP_UNKNOWN == 65536, "the default of open_nexuses.portal_group");
+
 static int add_column(sqlite3 *database, const char *table, const char *column, const char *type,
 		      struct fault *fault)
 {
@@ -248,6 +252,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 			return fault->code;
 	if (add_column(database, "portals", "file", "TEXT NOT NULL DEFAULT ''", fault) < 0 ||
 	    add_column(database, "node", "file_secret", "BLOB", fault) < 0 ||
+	    add_column(database, "open_nexuses", "portal_group", group_column, fault) < 0 ||
 	    sql_execute(database, target_portals, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||
 	    sql_execute(database, session_numbers, fault) < 0 ||

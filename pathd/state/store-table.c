@@ -128,11 +128,12 @@ const struct store_table store_isids = {
 };
 
 const struct store_table store_open_nexuses = {
-	"open_nexuses", sizeof(struct store_isid), STORE_LEAVE, false,
+	"open_nexuses", sizeof(struct store_open_nexus), STORE_UPDATE, false,
 	{
-		KEY_TEXT("initiator_name", store_isid, initiator_name),
-		KEY_TEXT("target_name", store_isid, target_name),
-		KEY_NUMBER("slot", store_isid, slot, UINT16_MAX),
+		KEY_TEXT("initiator_name", store_open_nexus, key.initiator_name),
+		KEY_TEXT("target_name", store_open_nexus, key.target_name),
+		KEY_NUMBER("slot", store_open_nexus, key.slot, UINT16_MAX),
+		NUMBER("portal_group", store_open_nexus, portal_group, STORE_GROUP_SEVERAL),
 		END,
 	},
 };

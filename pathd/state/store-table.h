@@ -50,7 +50,7 @@ extern const struct store_table store_target_portals;
 extern const struct store_table store_discovered;
 extern const struct store_table store_logins;
 extern const struct store_table store_isids;
-extern const struct store_table store_open_nexuses; /* also struct store_isid */
+extern const struct store_table store_open_nexuses;
 extern const struct store_table store_maps;
 extern const struct store_table store_paths;
 extern const struct store_table store_map_targets;

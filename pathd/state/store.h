@@ -124,6 +124,18 @@ struct store_isid {
 	struct iscsi_isid isid;
 };
 
+/** What stands for a portal group tag (0 .. 65535) where there is not just one. */
+enum {
+	STORE_GROUP_UNKNOWN = 0x10000, /* nobody has told it */
+	STORE_GROUP_SEVERAL = 0x10001,
+};
+
+/** A nexus that may have writes. */
+struct store_open_nexus {
+	struct store_isid key; /* without the ISID */
+	uint32_t portal_group; /* that they went to: a tag, or STORE_GROUP_… */
+};
+
 /** Which settings of a map an administrator made. A mask. */
 enum store_map_field {
 	STORE_MAP_POLICY = 0x1, /* explicitly set: comes before vendor/product and default */
@@ -311,7 +323,7 @@ struct store_image {
 	size_t login_count;
 	struct store_isid *isids;
 	size_t isid_count;
-	struct store_isid *open_nexuses; /* without their ISIDs */
+	struct store_open_nexus *open_nexuses;
 	size_t open_nexus_count;
 	struct store_map *maps;
 	size_t map_count;
@@ -360,8 +372,8 @@ enum store_change_kind {
 	STORE_AWAIT_LOGIN,         /* the same, unless it was removed: it is awaited from now on */
 	STORE_PUT_ISID,            /* -EEXIST if the key has another ISID, or the ISID another key */
 	STORE_REPLACE_ISID,        /* the same, but what is in its way goes: a session has it already */
-	STORE_OPEN_NEXUS,          /* it may have writes from now on; key fields of .isid */
-	STORE_CLOSE_NEXUS,         /* it has ended, and none are on their way */
+	STORE_OPEN_NEXUS,          /* it may have writes from now on, or has them in another portal group */
+	STORE_CLOSE_NEXUS,         /* it has ended, and none are on their way; .open_nexus.key */
 	STORE_PUT_MAP,
 	STORE_REMOVE_MAP,          /* .map.wwid, with its paths, targets and binding */
 	STORE_PUT_PATH,            /* -ENOENT if there is no such map */
@@ -391,6 +403,7 @@ struct store_change {
 		struct store_discovered discovered;
 		struct store_login login;
 		struct store_isid isid;
+		struct store_open_nexus open_nexus;
 		struct store_map map;
 		struct store_path path;
 		struct store_map_target map_target;

@@ -435,6 +435,148 @@ static void a_unit_that_the_other_initiator_lacks_is_waited_for(void **state)
 	assert_only_time_opens(rig, begun_us);
 }
 
+/* ---- portal groups ---- */
+
+#define OTHER_GROUP 9
+
+static uint32_t first_row_group(struct rig *rig)
+{
+	struct store_image image = { 0 };
+	struct fault fault = { 0 };
+	uint32_t group;
+
+	assert_int_equal(store_load(rig->store, &image, &fault), 0);
+	assert_true(image.open_nexus_count > 0);
+	group = image.open_nexuses[0].portal_group;
+	store_image_free(&image);
+	return group;
+}
+
+static bool row_has_other_group(struct rig *rig)
+{
+	return first_row_group(rig) == OTHER_GROUP;
+}
+
+static bool row_has_several_groups(struct rig *rig)
+{
+	return first_row_group(rig) == STORE_GROUP_SEVERAL;
+}
+
+/* At the first portal; the next one, which that may send us to, is of another group. */
+static void log_in_at_first(struct rig *rig, enum rig_manner manner)
+{
+	rig->config->session.reinstate_timeout_ms = 60000;
+	rig->portals[1].tag = OTHER_GROUP;
+	rig->portals[0].manner = manner;
+	log_in_as(rig, 0, NULL);
+	rig_run(rig, is_open);
+	if (manner == RIG_MOVED)
+		rig_run(rig, row_has_other_group);
+}
+
+static void crash_and_open_by_time(struct rig *rig)
+{
+	uint64_t begun_us;
+
+	rig->config->session.reinstate_timeout_ms = UNASKED_MS;
+	begun_us = now_us(rig);
+	kill_and_restart(rig);
+	rig_run(rig, is_open);
+	assert_time_is_over(rig, begun_us);
+	assert_int_equal(events_about(rig, "session", "maps open without proof"), 1);
+}
+
+static void crash_and_open_by_proof(struct rig *rig)
+{
+	rig->config->session.reinstate_timeout_ms = 60000;
+	kill_and_restart(rig);
+	rig_run(rig, is_open);
+	assert_true(rig->barriers + asked_elsewhere(rig) > 0);
+}
+
+static void a_redirect_to_another_group_tells_nothing(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_at_first(rig, RIG_ANSWERS);
+	rig->portals[0].manner = RIG_MOVED;
+	crash_and_open_by_time(rig);
+}
+
+static void nor_does_the_portal_that_had_sent_us_away(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_at_first(rig, RIG_MOVED);
+	rig->portals[0].manner = RIG_ANSWERS;
+	crash_and_open_by_time(rig);
+}
+
+static void the_group_that_it_sent_us_to_does(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_at_first(rig, RIG_MOVED);
+	crash_and_open_by_proof(rig);
+}
+
+/* The dead one had sent us to another group than its own. */
+static void the_neighbours_of_a_dead_portal_tell_for_their_group_only(void **state)
+{
+	struct rig *rig = *state;
+	uint64_t begun_us;
+
+	rig_log_in(rig, &persistent);
+	rig->portals[0].manner = RIG_REFUSES;
+	rig->config->session.reinstate_timeout_ms = UNASKED_MS;
+	begun_us = now_us(rig);
+	rig->killed = true;
+	rig_restart_changed(rig, "UPDATE open_nexuses SET portal_group = 9 WHERE slot = 0");
+	rig_run(rig, is_open);
+	assert_time_is_over(rig, begun_us);
+}
+
+static void a_row_without_a_group_has_that_of_its_portal(void **state)
+{
+	struct rig *rig = *state;
+
+	rig->config->session.reinstate_timeout_ms = 60000;
+	rig_log_in(rig, &persistent);
+	rig->portals[0].manner = RIG_REFUSES;
+	rig->killed = true;
+	rig_restart_changed(rig, "ALTER TABLE open_nexuses DROP COLUMN portal_group");
+	rig_run(rig, is_open);
+	assert_true(asked_elsewhere(rig) > 0);
+}
+
+static void lose_writes_and_move(struct rig *rig)
+{
+	rig->portals[0].manner = RIG_MOVED;
+	rig_lose(rig, 1, PLANE_DOWN_RESET);
+}
+
+static void no_login_tells_for_two_groups(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_at_first(rig, RIG_ANSWERS);
+	lose_writes_and_move(rig);
+	rig_run(rig, row_has_several_groups);
+	crash_and_open_by_time(rig);
+}
+
+static void the_old_group_counts_until_its_writes_are_given_up(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_at_first(rig, RIG_ANSWERS);
+	rig->config->session.reinstate_timeout_ms = 500;
+	lose_writes_and_move(rig);
+	rig_run(rig, row_has_other_group);
+	assert_int_equal(events_about(rig, "session", "sent again without proof"), 1);
+	crash_and_open_by_proof(rig);
+}
+
 /* ---- what is on disk ---- */
 
 static size_t count_rows(struct rig *rig)
@@ -478,7 +620,7 @@ static void what_nobody_has_is_waited_for_once(void **state)
 
 	rig_log_in(rig, &persistent);
 	rig->config->session.reinstate_timeout_ms = 300;
-	rig_restart_changed(rig, "INSERT INTO open_nexuses VALUES "
+	rig_restart_changed(rig, "INSERT INTO open_nexuses (initiator_name, target_name, slot) VALUES "
 				 "('iqn.2026-01.org.example:old', '" RIG_TARGET "', 0)");
 	rig_run(rig, is_open);
 	rig_run(rig, NULL);
@@ -567,6 +709,19 @@ static void it_goes_when_they_are_waited_for_no_more(void **state)
 	rig_run(rig, has_no_rows);
 }
 
+static void the_next_login_in_another_group_does_not_hide_them(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_at_first(rig, RIG_ANSWERS);
+	log_out_twice(rig);
+	rig->commands_hang = false;
+	rig->portals[0].manner = RIG_MOVED;
+	rig->portals[1].manner = RIG_ANSWERS;
+	log_in_as(rig, 0, NULL);
+	rig_run(rig, row_has_several_groups);
+}
+
 static void a_login_that_was_taken_back_leaves_no_row(void **state)
 {
 	struct rig *rig = *state;
@@ -603,11 +758,19 @@ int main(void)
 		ROW(a_unit_that_is_new_is_not),
 		ROW(an_orderly_restart_does_not_end_that_wait),
 		ROW(another_unit_at_its_lun_does_not_tell_for_it),
+		ROW(a_redirect_to_another_group_tells_nothing),
+		ROW(nor_does_the_portal_that_had_sent_us_away),
+		ROW(the_group_that_it_sent_us_to_does),
+		ROW(the_neighbours_of_a_dead_portal_tell_for_their_group_only),
+		ROW(a_row_without_a_group_has_that_of_its_portal),
+		ROW(no_login_tells_for_two_groups),
+		ROW(the_old_group_counts_until_its_writes_are_given_up),
 		ROW(what_nobody_has_is_waited_for_once),
 		ROW(an_outage_that_lasts_leaves_nothing_to_ask),
 		ROW(a_new_login_is_asked_as_the_old_one),
 		ROW(a_logout_with_lost_writes_keeps_its_row),
 		ROW(it_goes_when_they_are_waited_for_no_more),
+		ROW(the_next_login_in_another_group_does_not_hide_them),
 		ROW(a_login_that_was_taken_back_leaves_no_row),
 	};
 

@@ -810,7 +810,7 @@ static void a_container_that_is_made_anew_asks_about_its_writes(void **state)
 {
 	const struct store_change open = {
 		.kind = STORE_OPEN_NEXUS,
-		.isid = { .initiator_name = NODE, .target_name = DISK },
+		.open_nexus.key = { .initiator_name = NODE, .target_name = DISK },
 	};
 	struct world *world = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
