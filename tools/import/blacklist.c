@@ -157,16 +157,7 @@ static bool would_be_mapped(const char *disk, char *const *identities, size_t ow
  */
 static bool has_map(const char *maps, const char *disk, const char *wwid)
 {
-	glob_t holders = machine_find("%s/holders/dm-*", disk);
-	bool found = wwid && machine_has_map(maps, wwid);
-
-	for (size_t i = 0; i < holders.gl_pathc; i++) {
-		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", holders.gl_pathv[i]);
-
-		found |= strncmp(uuid, "mpath-", 6) == 0;
-	}
-	globfree(&holders);
-	return found;
+	return machine_is_path(disk) || (wwid && machine_has_map(maps, wwid));
 }
 
 /* Returns whether there was one. */

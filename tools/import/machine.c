@@ -72,6 +72,20 @@ bool machine_has_map(const char *maps, const char *wwid)
 	return strstr(maps, line);
 }
 
+bool machine_is_path(const char *disk)
+{
+	glob_t holders = machine_find("%s/holders/dm-*", disk);
+	bool found = false;
+
+	for (size_t i = 0; i < holders.gl_pathc; i++) {
+		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", holders.gl_pathv[i]);
+
+		found |= strncmp(uuid, "mpath-", 6) == 0;
+	}
+	globfree(&holders);
+	return found;
+}
+
 bool machine_is_iscsi(const char *disk)
 {
 	cleanup(freep) char *real = realpath(disk, NULL);

@@ -17,5 +17,8 @@ char *machine_maps(const char *root);
 /** machine_has_map - is there one of this @wwid among @maps, which machine_maps() has given? */
 bool machine_has_map(const char *maps, const char *wwid);
 
+/** machine_is_path - is the disk (a path in sysfs) in a multipath map? */
+bool machine_is_path(const char *disk);
+
 /** machine_is_iscsi - is the disk (a path in sysfs, or a link to it) one of an iSCSI session? */
 bool machine_is_iscsi(const char *disk);

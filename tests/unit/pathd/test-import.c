@@ -622,6 +622,22 @@ static void so_is_one_of_another_transport_that_has_two_paths(void **state)
 		assert_int_not_equal(plan.lines[i].verdict, PLAN_LOST);
 }
 
+#define SESSION_DISK(session, lun, name) \
+	"sys/class/iscsi_session/session" #session "/device/target3:0:0/3:0:0:" #lun "/block/" name
+
+static void a_plain_disk_beside_paths_is_told_of(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, SESSION_DISK(1, 0, "sdb") "/holders/dm-1/dm/uuid", "LVM-abc\n");
+	put_file(*state, SESSION_DISK(1, 1, "sdc") "/holders/dm-0/dm/uuid", "mpath-" WWID "\n");
+	put_file(*state, SESSION_DISK(2, 0, "sdd") "/dev", "8:48\n");
+	free(import(*state, &plan));
+	assert_told(&plan, PLAN_LOST, "I/O of sdb", "let it have a map");
+	for (size_t i = 0; i < plan.line_count; i++)
+		assert_true(!strstr(plan.lines[i].what, "sdc") && !strstr(plan.lines[i].what, "sdd"));
+}
+
 static void maps_of_other_transports_have_somebody(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -708,6 +724,7 @@ int main(void)
 		TEST(exceptions_keep_their_maps),
 		TEST(a_disk_that_is_left_alone_is_known_by_its_unit),
 		TEST(so_is_one_of_another_transport_that_has_two_paths),
+		TEST(a_plain_disk_beside_paths_is_told_of),
 		TEST(maps_of_other_transports_have_somebody),
 		TEST(what_maps_of_other_transports_lose_is_told),
 		TEST(logins_to_all_that_a_portal_finds_are_told),
