@@ -19,7 +19,7 @@
 
 #define ATTEMPT_MS 1000 /* our limit for each login */
 
-/* A row may be without a group: then it is the one of its portal. */
+/* Where a row is without a group, its portal's is the best guess. */
 static bool is_lost_group(const struct proof *proof, uint32_t portal_group)
 {
 	const uint32_t lost = proof->portal_group != STORE_GROUP_UNKNOWN ? proof->portal_group :

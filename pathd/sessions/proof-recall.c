@@ -55,16 +55,25 @@ static bool is_of(const struct proof *proof, const struct session *session)
 					     session->target->name, session->identity.slot);
 }
 
-void session_open_nexus(struct session *session, struct store_open_nexus *out)
+/* Before a login, a portal's tag may be a guess, or of long ago. */
+static uint32_t group_with_writes(const struct session *session)
 {
+	const struct manager *manager = session->nexus.manager;
+	uint32_t group = session->link.negotiated ? session_portal_group(session) : STORE_GROUP_UNKNOWN;
 	const struct proof *proof;
 
-	session_name_nexus(session, &out->key);
-	out->portal_group = session_portal_group(session);
-	list_for_each(proof, &session->nexus.manager->proofs, node)
+	list_for_each(proof, &manager->proofs, node)
 		if (proof->session == session || is_of(proof, session))
-			out->portal_group = proof_join_groups(out->portal_group, proof->portal_group);
-	session->identity.open_group = out->portal_group;
+			group = proof_join_groups(group, proof->portal_group);
+	if (unasked_behind(manager, session->target->name))
+		group = proof_join_groups(group, session->identity.open_group);
+	return group;
+}
+
+void session_open_nexus(struct session *session, struct store_open_nexus *out)
+{
+	session_name_nexus(session, &out->key);
+	out->portal_group = session->identity.open_group = group_with_writes(session);
 }
 
 /* Writes do not wait for it: a redirect is how some targets fail over. */

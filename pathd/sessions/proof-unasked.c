@@ -2,7 +2,7 @@
 /*
  * A nexus of a daemon that was killed may have had more units than it shows now: its controller is taking
  * over, or they are not wanted any more. Nobody can be asked about these, so their maps wait until
- * reinstate-timeout after the start, and an event tells when they open.
+ * reinstate-timeout after the start, and an event tells when they open. One that comes later is as any other.
  */
 #include "proof.h"
 
@@ -16,6 +16,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
 	struct map_record *record;
+	struct session *session;
 
 	manager->unasked_timer = sd_event_source_disable_unref(source);
 	list_for_each(record, &manager->map_records, node) {
@@ -26,6 +27,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		else
 			record->recall = MAP_RECALL_NONE; /* its unit may be gone for good */
 	}
+	list_for_each(session, &manager->sessions, node)
+		session_note_group(session);
 	return 0;
 }
 

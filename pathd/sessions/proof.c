@@ -106,9 +106,9 @@ static void free_proof(struct proof *proof)
 		proof->session->proof = NULL;
 	sd_event_source_disable_unref(proof->timer);
 	list_remove(&proof->node);
-	proof_close_row(proof);
 	if (proof->recalled)
-		proof_end_recalled(proof);
+		proof_end_recalled(proof); /* first: a unit that it did not ask keeps the row */
+	proof_close_row(proof);
 	free(proof->units);
 	free(proof);
 }

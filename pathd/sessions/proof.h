@@ -90,7 +90,7 @@ int proof_recall(struct manager *manager, const struct store_open_nexus *nexus);
 void proof_let_maps_open(const struct proof *proof);
 /** A recalled proof is over, or the daemon ends. */
 void proof_end_recalled(const struct proof *proof);
-/** The same for every proof: nobody need ask about its writes any more. */
+/** The same for every proof: its row goes, or tells of the writes of its nexus's session alone. */
 void proof_close_row(const struct proof *proof);
 
 /* proof-unasked.c */

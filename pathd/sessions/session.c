@@ -205,6 +205,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->nexus.awaited = request->awaited;
 	session->boot_login_id = manager->next_login_id++; /* so the next daemon has them in this order */
 	session->identity.slot = request->slot;
+	session->identity.open_group = STORE_GROUP_UNKNOWN;
 	session->identity.address = *request->address;
 	session->identity.portal = strdup(portal);
 	session->identity.initiator_name = node_keep_name(manager, request->initiator_name);

@@ -517,7 +517,7 @@ static bool session_stats(struct plane *plane, uint32_t session_id,
 	plane->rig->stats_read++;
 	memset(out, 0, sizeof(*out));
 	out->nexus = plane->rig->sessions[session_id].nexus;
-	out->lost_units = plane->rig->killed;
+	out->lost_units = plane->rig->writes_are_out;
 	out->time2wait_s = plane->rig->sessions[session_id].time2wait_s;
 	return true;
 }

@@ -55,8 +55,13 @@ static void open_all(struct rig *rig)
 
 static void close_all(struct rig *rig)
 {
+	const struct plane_ops ops = rig->ops;
+
 	pool_drain(rig->pool);
+	if (rig->killed)
+		rig->ops.halt = NULL; /* so no nexus is closed */
 	manager_close(rig->manager);
+	rig->ops = ops;
 	pool_free(rig->pool, 1000);
 	store_close(rig->store);
 	secret_key_free(rig->key);

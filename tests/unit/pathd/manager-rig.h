@@ -205,7 +205,8 @@ struct rig {
 	unsigned int flushes_hang; /* a bit for each session on which they never end */
 	unsigned int flushes_out;  /* likewise, on which one hangs */
 	uint64_t doubts; /* told */
-	bool killed;           /* the daemon's next end leaves writes behind */
+	bool killed;           /* the daemon's next end changes nothing on disk */
+	bool writes_are_out;   /* when the daemon ends in order */
 	unsigned int empty_luns; /* so many are listed before the units, with nothing behind them */
 	bool lists_lun_0; /* whether a unit is there or not */
 	unsigned int lists; /* of LUNs that were sent */

@@ -71,6 +71,17 @@ static void an_orderly_end_leaves_nothing_to_ask(void **state)
 	assert_int_equal(rig->barriers + asked_elsewhere(rig), 0);
 }
 
+static void unless_writes_are_on_their_way(void **state)
+{
+	struct rig *rig = *state;
+
+	rig_log_in(rig, &persistent);
+	rig->writes_are_out = true;
+	rig_restart(rig);
+	rig_run(rig, is_open);
+	assert_true(rig->barriers + asked_elsewhere(rig) >= RIG_PORTALS);
+}
+
 static void another_portal_tells_for_a_dead_one(void **state)
 {
 	struct rig *rig = *state;
@@ -452,6 +463,11 @@ static uint32_t first_row_group(struct rig *rig)
 	return group;
 }
 
+static bool row_has_a_group(struct rig *rig)
+{
+	return first_row_group(rig) != STORE_GROUP_UNKNOWN;
+}
+
 static bool row_has_other_group(struct rig *rig)
 {
 	return first_row_group(rig) == OTHER_GROUP;
@@ -470,8 +486,7 @@ static void log_in_at_first(struct rig *rig, enum rig_manner manner)
 	rig->portals[0].manner = manner;
 	log_in_as(rig, 0, NULL);
 	rig_run(rig, is_open);
-	if (manner == RIG_MOVED)
-		rig_run(rig, row_has_other_group);
+	rig_run(rig, row_has_a_group);
 }
 
 static void crash_and_open_by_time(struct rig *rig)
@@ -549,7 +564,7 @@ static void a_row_without_a_group_has_that_of_its_portal(void **state)
 	assert_true(asked_elsewhere(rig) > 0);
 }
 
-static void lose_writes_and_move(struct rig *rig)
+static void lose_and_move(struct rig *rig)
 {
 	rig->portals[0].manner = RIG_MOVED;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
@@ -560,7 +575,7 @@ static void no_login_tells_for_two_groups(void **state)
 	struct rig *rig = *state;
 
 	log_in_at_first(rig, RIG_ANSWERS);
-	lose_writes_and_move(rig);
+	lose_and_move(rig);
 	rig_run(rig, row_has_several_groups);
 	crash_and_open_by_time(rig);
 }
@@ -571,9 +586,53 @@ static void the_old_group_counts_until_its_writes_are_given_up(void **state)
 
 	log_in_at_first(rig, RIG_ANSWERS);
 	rig->config->session.reinstate_timeout_ms = 500;
-	lose_writes_and_move(rig);
+	lose_and_move(rig);
 	rig_run(rig, row_has_other_group);
 	assert_int_equal(events_about(rig, "session", "sent again without proof"), 1);
+	crash_and_open_by_proof(rig);
+}
+
+static bool one_is_in(struct rig *rig)
+{
+	return status_of(rig).sessions_up == 1;
+}
+
+/* Writes of before went to the first group; its session is in the other one when the unit is still away. */
+static void move_while_a_unit_is_not_shown(struct rig *rig, uint32_t timeout_ms)
+{
+	rig->nothing_lost = true;
+	log_in_at_first(rig, RIG_ANSWERS);
+	rig->config->session.reinstate_timeout_ms = timeout_ms;
+	rig->units[0].present = false;
+	kill_and_restart(rig);
+	rig_run(rig, one_is_in);
+	rig_run(rig, NULL);
+	lose_and_move(rig);
+}
+
+static void the_old_group_counts_for_a_unit_that_is_not_shown(void **state)
+{
+	move_while_a_unit_is_not_shown(*state, 600000);
+	rig_run(*state, row_has_several_groups);
+}
+
+static void until_that_is_waited_for_no_more(void **state)
+{
+	move_while_a_unit_is_not_shown(*state, UNASKED_MS);
+	rig_run(*state, row_has_other_group);
+}
+
+/* A portal that is added without a tag is taken for one of group 1. */
+static void a_tag_that_was_guessed_costs_no_wait(void **state)
+{
+	struct rig *rig = *state;
+
+	rig->portals[0].tag = OTHER_GROUP;
+	log_in_at_first(rig, RIG_ANSWERS);
+	rig->portals[0].manner = RIG_REFUSES;
+	rig_restart(rig);
+	rig_run(rig, the_first_was_refused);
+	rig->portals[0].manner = RIG_ANSWERS;
 	crash_and_open_by_proof(rig);
 }
 
@@ -639,7 +698,7 @@ static void an_outage_that_lasts_leaves_nothing_to_ask(void **state)
 		rig->portals[i].manner = RIG_REFUSES;
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
 		rig_lose(rig, id, PLANE_DOWN_RESET);
-	kill_and_restart(rig);
+	rig_restart(rig);
 	for (uint32_t i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].manner = RIG_ANSWERS;
 	rig_run(rig, has_four_up);
@@ -743,6 +802,7 @@ int main(void)
 		ROW(each_session_is_asked_first),
 		ROW(a_list_that_is_lost_proves_nothing),
 		ROW(an_orderly_end_leaves_nothing_to_ask),
+		ROW(unless_writes_are_on_their_way),
 		ROW(another_portal_tells_for_a_dead_one),
 		ROW(who_has_no_list_tells_for_nobody),
 		ROW(time_tells_where_nobody_else_can),
@@ -765,6 +825,9 @@ int main(void)
 		ROW(a_row_without_a_group_has_that_of_its_portal),
 		ROW(no_login_tells_for_two_groups),
 		ROW(the_old_group_counts_until_its_writes_are_given_up),
+		ROW(the_old_group_counts_for_a_unit_that_is_not_shown),
+		ROW(until_that_is_waited_for_no_more),
+		ROW(a_tag_that_was_guessed_costs_no_wait),
 		ROW(what_nobody_has_is_waited_for_once),
 		ROW(an_outage_that_lasts_leaves_nothing_to_ask),
 		ROW(a_new_login_is_asked_as_the_old_one),
