@@ -44,7 +44,7 @@ pull() { there ip link set "t$1" down; }
 plug() { there ip link set "t$1" up; }
 
 truncate -s 128M "$work/disk.img"
-reserve tgtd.interfaces && tgt_control=99
+reserve_tgt_control || exit 1
 spawn tgtd.log nsenter --net="$network" tgtd -f -C "$tgt_control" --iscsi portal=10.9.0.10:3260
 wait_until 10 tgt --op show --mode sys || exit 1
 tgt --op new --mode portal --param portal=10.9.0.11:3260

@@ -139,15 +139,20 @@ start_null() { # ARGUMENT…
 
 tgt() { tgtadm -C "$tgt_control" --lld iscsi "$@"; }
 
+reserve_tgt_control() {
+	mkdir -p /var/run/tgtd
+	for tgt_control in {100..999}; do
+		[ ! -e "/var/run/tgtd/socket.$tgt_control" ] && reserve "tgtd.$tgt_control" || continue
+		targets_reserved+=("/var/run/tgtd/socket.$tgt_control"{.lock,}) # tgtd leaves them
+		return 0
+	done
+	echo "no free control socket of tgtd: remove those in /var/run/tgtd that nobody has" >&2
+	return 1
+}
+
 start_tgtd() { # N [RESTART]: with RESTART the same ports and control socket again
-	local i
 	if [ -z "${2:-}" ]; then
-		reserve_ports "$1" tgt_ports || return 1
-		mkdir -p /var/run/tgtd
-		for i in $(seq 100 999); do
-			[ ! -e "/var/run/tgtd/socket.$i" ] && reserve "tgtd.$i" && break
-		done
-		tgt_control=$i
+		reserve_ports "$1" tgt_ports && reserve_tgt_control || return 1
 	fi
 	spawn tgtd.log ${tgtd_cpu:+taskset -c "$tgtd_cpu"} tgtd -f -C "$tgt_control" \
 		--iscsi "portal=127.0.0.1:${tgt_ports[0]}"
