@@ -46,6 +46,13 @@ glob_t machine_find(const char *format, ...)
 	return found;
 }
 
+bool machine_is_map(const char *device)
+{
+	cleanup(freep) char *uuid = machine_line("%s/dm/uuid", device);
+
+	return strncmp(uuid, "mpath-", 6) == 0;
+}
+
 char *machine_maps(const char *root)
 {
 	glob_t maps = machine_find("%s/sys/block/dm-*", root);
@@ -77,11 +84,8 @@ bool machine_is_path(const char *disk)
 	glob_t holders = machine_find("%s/holders/dm-*", disk);
 	bool found = false;
 
-	for (size_t i = 0; i < holders.gl_pathc; i++) {
-		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", holders.gl_pathv[i]);
-
-		found |= strncmp(uuid, "mpath-", 6) == 0;
-	}
+	for (size_t i = 0; i < holders.gl_pathc; i++)
+		found |= machine_is_map(holders.gl_pathv[i]);
 	globfree(&holders);
 	return found;
 }

@@ -11,6 +11,9 @@ char *machine_line(const char *format, ...) __attribute__((format(printf, 1, 2))
 /** machine_find - all that matches a pattern of glob(7), in order; given back by globfree(). */
 glob_t machine_find(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/** machine_is_map - is the device (a path in sysfs) a multipath map? */
+bool machine_is_map(const char *device);
+
 /** machine_maps - the multipath maps that it has: "\nWWID NAME" each, then "\n". The caller frees it. */
 char *machine_maps(const char *root);
 

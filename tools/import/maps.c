@@ -220,12 +220,9 @@ static void take_transports(struct plan *plan, const char *root)
 {
 	glob_t maps = machine_find("%s/sys/block/dm-*", root);
 
-	for (size_t i = 0; i < maps.gl_pathc; i++) {
-		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", maps.gl_pathv[i]);
-
-		if (strncmp(uuid, "mpath-", 6) == 0)
+	for (size_t i = 0; i < maps.gl_pathc; i++)
+		if (machine_is_map(maps.gl_pathv[i]))
 			take_transport(plan, maps.gl_pathv[i]);
-	}
 	globfree(&maps);
 }
 
