@@ -9,7 +9,7 @@ if [ "${PATHD_GUEST:-}" != yes ]; then
 	options=()
 	[ $keep = no ] || options+=(--keep)
 	say "a kernel of its own boots"
-	PATHD_TEST_BUILD=$build/guest exec "$source/tests/kernel/boot" "${options[@]}" --limit 240 "$0" --kernel
+	KERNEL=qemu PATHD_TEST_BUILD=$build/guest exec "$source/tests/kernel/boot" "${options[@]}" --limit 240 "$0" --kernel
 fi
 # shellcheck source=tests/kernel/lib.sh
 . "$source/tests/kernel/lib.sh"

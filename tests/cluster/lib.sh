@@ -20,7 +20,9 @@ if [ "${PATHD_CLUSTER:-}" != yes ]; then
 	. "$kernel_folder/guard.sh"
 	# In there it could not be fetched.
 	linux=${PATHD_TEST_BUILD:-$cluster_lib/../../build-test}/linux${KERNEL_SUITE:+-$KERNEL_SUITE}
-	if ! problem=$("$kernel_folder/linux" "$linux" 2>&1); then
+	KERNEL=$("$kernel_folder/choose") || exit 2
+	export KERNEL
+	if [ "$KERNEL" = qemu ] && ! problem=$("$kernel_folder/linux" "$linux" 2>&1); then
 		echo "skip $(basename "$0" .sh): $(tail -n 1 <<<"$problem")"
 		exit 77
 	fi
