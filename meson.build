@@ -67,7 +67,7 @@ if get_option('tests')
   cmocka_dep = dependency('cmocka')
   subdir('tests')
 endif
-if get_option('fuzzers')
+if get_option('fuzzers') or (get_option('tests') and get_option('unit-tests'))
   subdir('tests/fuzz')
 endif
 

@@ -9,3 +9,6 @@ endif
 subdir('engine')
 subdir('kernel')
 subdir('bench')
+if get_option('scenarios')
+  subdir('lib')
+endif

@@ -14,7 +14,7 @@ kernel_begin() { # NAME: 1, and a line that says why, where this cannot be
 guest() {
 	local peer=$1 limit=$2 memory=$3 rested=''
 	shift 3
-	KERNEL=qemu PATHD_TEST_BUILD=$bench_folder/kernel PEER=$peer "$bench_source/tests/kernel/boot" \
+	KERNEL=${KERNEL:-qemu} PATHD_TEST_BUILD=$bench_folder/kernel PEER=$peer "$bench_source/tests/kernel/boot" \
 		--limit "$limit" --mem "$memory" "$bench_source/tests/bench/kernel/$1" "${@:2}" \
 		>"$work/guest.out" &
 	[ "${watches_rests:-no}" = no ] || watch_rests $!

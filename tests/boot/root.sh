@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # A Debian boots from a map, by the parameters of pathd-boot(7) and with one portal dead; gets more volumes; and
 # boots again, by its firmware. Usage: root.sh RELEASE-BUILD [dracut]
-# Takes minutes.
 set -u
 . "$(dirname "$0")/lib.sh" "$@"
 maker=${2:-initramfs-tools}

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Two nodes that fence each other at the same moment, again and again: one of them wins, and it wins
 # all units.
-# Takes minutes.
 . "$(dirname "$0")/lib.sh" "$@"
 # As many rounds as fit into these seconds, 30 where a slow machine lets us.
 rounds_most=${PATHD_RACES:-200} rounds_wanted=30 seconds=120 seconds_most=400

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# One libFuzzer program per decoder, each with a seed corpus in corpus/NAME.
+# One program per decoder, each with a seed corpus in corpus/NAME. With -Dfuzzers=true libFuzzer drives it;
+# otherwise replay.c does, with any compiler.
 # A row: name of tests/fuzz/fuzz-NAME.c : what it links.
 fuzzers = {
   'pdu' : [initiator_dep],
@@ -24,17 +25,6 @@ fuzzers = {
   'multipath' : [multipath_dep],
 }
 
-foreach name, deps : fuzzers
-  executable(
-    'fuzz-' + name,
-    files('fuzz-' + name + '.c'),
-    include_directories : include_dir,
-    dependencies : deps,
-    c_args : ['-fsanitize=fuzzer'],
-    link_args : ['-fsanitize=fuzzer'],
-  )
-endforeach
-
 # The daemon as a game, in virtual time: see game/virtual.h.
 game = files(
   'game/loop.c',
@@ -46,7 +36,7 @@ game = files(
   'game/users.c',
   'game/virtual.c',
 )
-game_links = ['-fsanitize=fuzzer']
+game_links = []
 foreach name : [
   'clock_gettime',
   'epoll_pwait2',
@@ -58,19 +48,21 @@ foreach name : [
 ]
   game_links += '-Wl,--wrap=' + name
 endforeach
-executable(
-  'fuzz-engine',
-  files('fuzz-engine.c') + game,
-  include_directories : include_dir,
-  dependencies : engine_dep,
-  c_args : ['-fsanitize=fuzzer'],
-  link_args : game_links,
-)
-executable(
-  'fuzz-daemon',
-  files('fuzz-daemon.c', 'game/network.c', 'game/pool.c') + game,
-  include_directories : include_dir,
-  dependencies : [manager_dep, engine_dep],
-  c_args : ['-fsanitize=fuzzer'],
-  link_args : game_links + ['-Wl,--wrap=connect'],
-)
+fuzzers += {'engine' : [engine_dep], 'daemon' : [manager_dep, engine_dep]}
+extra_sources = {'engine' : game, 'daemon' : game + files('game/network.c', 'game/pool.c')}
+extra_links = {'engine' : game_links, 'daemon' : game_links + ['-Wl,--wrap=connect']}
+
+if get_option('fuzzers')
+  driver = declare_dependency(compile_args : '-fsanitize=fuzzer', link_args : '-fsanitize=fuzzer')
+else
+  driver = declare_dependency(link_whole : static_library('replay', files('replay.c'), include_directories : include_dir))
+endif
+foreach name, deps : fuzzers
+  executable(
+    'fuzz-' + name,
+    files('fuzz-' + name + '.c') + extra_sources.get(name, []),
+    include_directories : include_dir,
+    dependencies : deps + [driver],
+    link_args : extra_links.get(name, []),
+  )
+endforeach

@@ -1,48 +1,44 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The builds that tests run on, each made once: need_build NAME…. Needs the folders $source, $build and $logs.
+# The builds that the tests run on: build_NAME creates or updates $build/NAME. Warnings are errors.
+# The caller sets $source and $build.
 
-# Compilers take what is left over: tests look at times.
-compile() { chrt --idle 0 ninja -C "$build/$1" "${@:2}"; } # FOLDER [TARGET…]
-
-lines_only=(-Dc_args=-g1) # all that a sanitizer's report needs, and sooner built
-
-configure() { # FOLDER MESON-OPTION…
-	local folder=$build/$1
-	shift
-	[ -f "$folder/build.ninja" ] || meson setup "$folder" "$source" -Dwerror=true "$@"
+configure() { # NAME MESON-OPTION...
+	[ -f "$build/$1/build.ninja" ] || meson setup "$build/$1" "$source" -Dwerror=true -Dbuildtype=plain "${@:2}"
 }
-
-build_dev() { # gcc, ASan and UBSan: unit and engine tests
-	configure dev -Doptimization=1 -Db_sanitize=address,undefined -Db_lundef=false "${lines_only[@]}" &&
-		compile dev
-}
-build_release() { # what users get: scenarios, gates, install
-	configure release -Dbuildtype=release -Dunit-tests=false && compile release
-}
-build_fuzz() { # clang, warnings as errors, fuzzers
-	CC=clang configure fuzz -Doptimization=1 -Db_sanitize=address,undefined \
-		-Db_lundef=false -Dfuzzers=true -Dunit-tests=false "${lines_only[@]}" && compile fuzz
-}
-build_tsan() { # what the engine's tests run
-	configure tsan -Dbuildtype=debugoptimized -Db_sanitize=thread -Db_lundef=false \
-		-Dunit-tests=false "${lines_only[@]}" &&
-		compile tsan $(meson introspect "$build/tsan" --targets | jq -r --arg in "$build/tsan/" \
-			'.[] | select(.defined_in | test("/tests/(engine|targets)/")) | .filename[0] | ltrimstr($in)')
+compile() { ninja -C "$build/$1" "${@:2}"; } # NAME [TARGET...]
+compile_directories() { # NAME PATTERN: only the programs of the matching directories below tests/
+	compile "$1" $(meson introspect "$build/$1" --targets | jq -r --arg prefix "$build/$1/" --arg pattern "/tests/($2)/" \
+		'.[] | select(.defined_in | test($pattern)) | .filename[0] | ltrimstr($prefix)')
 }
 
-need_build() { # NAME…: build once, whichever suite comes first
-	local name
-	for name in "$@"; do
-		if ! (
-			flock 9
-			[ -e "$build/$name.built" ] && exit 0
-			"build_$name" >"$logs/build-$name.log" 2>&1 || exit 1
-			touch "$build/$name.built"
-		) 9>"$build/$name.lock"; then
-			echo "not ok build $name: $(grep -m1 -E " error: |ERROR:|^FAILED" "$logs/build-$name.log" ||
-				tail -1 "$logs/build-$name.log")"
-			return 1
-		fi
-		echo "ok build $name without warnings"
-	done
+# -g1 is enough for a sanitizer's stack trace, and compiles faster than full debug information.
+sanitizers=(-Db_sanitize=address,undefined -Db_lundef=false -Dc_args=-g1)
+
+# Unit tests, engine tests and the replay of the fuzzers' inputs.
+build_dev() { configure dev -Doptimization=0 "${sanitizers[@]}" && compile dev; }
+
+# Scenarios. It is optimized, but without the link-time optimization of a package, which doubles the build time.
+build_release() {
+	configure release -Doptimization=2 -Dunit-tests=false -Dscenarios=true -Dc_args=-g1 && compile release
 }
+
+# The compiler options of a package, for the tests that count instructions.
+build_lto() {
+	configure lto -Dbuildtype=release -Dunit-tests=false && compile lto tests/bench/engine-load tests/targets/null-target
+}
+
+build_tsan() {
+	configure tsan -Doptimization=1 -Db_sanitize=thread -Db_lundef=false -Dunit-tests=false -Dc_args=-g1 &&
+		compile_directories tsan 'engine|targets'
+}
+
+# libFuzzer programs. This is also the check that clang builds everything without a warning.
+build_fuzz() {
+	CC=clang configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
+}
+
+# The Debian packages, and a minimal Debian to install them in.
+build_package() { bash "$source/tests/package/build" "$build/package"; }
+
+# The kernel that qemu boots. Tests have no network, so it is downloaded before they start.
+build_linux() { "$source/tests/kernel/linux" "$build/linux${KERNEL_SUITE:+-$KERNEL_SUITE}"; }

@@ -7,6 +7,17 @@ not_ok() { # NAME WHY
 	echo "not ok $1: $2"
 	scenario_failed=yes
 }
+# fatal WHAT: after a "not ok" that means wrong data or a crash; tests/run does not retry the script
+fatal() { echo "fatal: $*"; }
+# intact CHECK...: runs a check such as "equals ..." whose failure means wrong data
+intact() {
+	local earlier=${scenario_failed:-}
+	scenario_failed=''
+	"$@"
+	[ -n "$scenario_failed" ] || { scenario_failed=$earlier; return 0; }
+	fatal "wrong data: $2"
+	return 1
+}
 # check NAME COMMAND…: the command succeeds; its output is the reason when not
 check() {
 	local name=$1

@@ -32,12 +32,23 @@ end_pathd() {
 	wait "$pathd_pid" 2>/dev/null
 	status=$?
 	[ $status -eq 0 ] || not_ok "pathd ends in order" "exit status $status: $(tail -1 "$work/pathd.log")"
+	report_crash $status
 	pathd_pid=''
 }
 kill_pathd() { # -9
 	kill -9 "$pathd_pid"
 	wait "$pathd_pid" 2>/dev/null
+	report_crash $?
 	pathd_pid=''
+}
+report_crash() { # EXIT-STATUS
+	[ "$1" -gt 128 ] || return 0
+	case $(kill -l "$1") in
+	ABRT | BUS | FPE | ILL | SEGV | SYS | TRAP)
+		not_ok "pathd does not crash" "SIG$(kill -l "$1"): $(tail -1 "$work/${pathd_log:-pathd.log}")"
+		fatal "pathd crashed"
+		;;
+	esac
 }
 
 # stop_traffic NAME: as end_traffic, now

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The Debian packages: built as README.md says, then installed, used, upgraded and removed in a bare
 # Debian. Usage: debian.sh RELEASE-BUILD
-# Takes minutes.
 set -u
 build=$1
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}

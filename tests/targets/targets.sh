@@ -37,6 +37,10 @@ targets_end() {
 	for pid in "${targets_reserved[@]}"; do
 		rm -rf "$pid"
 	done
+	# Under tests/run, $work disappears with the test's mount namespace.
+	if [ -n "${PATHD_TEST_LOGS:-}" ] && [ -n "${scenario_failed:-}" -o "${failures:-0}" != 0 ]; then
+		(cd "$work" && find . -maxdepth 2 \( -name '*.log' -o -name '*.txt' \) -size -20M -exec cp --parents -t "$PATHD_TEST_LOGS" {} +)
+	fi
 	if [ -n "${PATHD_TEST_KEEP:-}" ]; then
 		echo "kept $work" >&2
 	else

@@ -7,7 +7,6 @@ kernel=$(cd "$(dirname "$0")/.." && pwd)
 . "$kernel/../lib/checks.sh"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-needs qemu-system-x86_64
 export TMPDIR=$work PATHD_KERNEL_LOGS=$work/logs
 marker=/etc/pathd-guest-was-here
 

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# The scripts of tests/schedule. They need root and the builds that tests/run creates.
+run_one = find_program('run-one')
+import('fs').read('../schedule') # reconfigure when it changes
+schedule = run_command('awk', '-f', files('schedule.awk', '../schedule'), check : true)
+foreach line : schedule.stdout().strip().split('\n')
+  row = line.split()
+  command = []
+  foreach i : range(4, row.length())
+    command += row[i]
+  endforeach
+  test(
+    row[0],
+    run_one,
+    args : [row[0], row[2], command],
+    suite : row[1],
+    priority : row[3].to_int(), # the longest first
+    timeout : 300 + 10 * row[3].to_int(),
+  )
+endforeach

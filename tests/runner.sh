@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# tests/run reports every kind of failure. It runs here in a copy of the tree that has only small scripts.
+set -u
+tests=$(cd "$(dirname "$0")" && pwd)
+work=$(mktemp -d) || exit 1
+trap 'rm -rf "$work"' EXIT
+# shellcheck source=tests/lib/checks.sh
+. "$tests/lib/checks.sh"
+needs meson ninja
+
+tree=$work/tree
+mkdir -p "$tree"/{tests,tools}
+cp -r "$tests"/{run,lib} "$tree/tests/"
+ln -s /bin/true "$tree/tools/packages"
+printf '%s\n' "project('stub', 'c')" "subdir('tests/lib')" >"$tree/meson.build"
+printf "option('%s', type : 'boolean')\n" unit-tests scenarios >"$tree/meson_options.txt"
+
+script() { # TIER NAME TEXT
+	echo "$1 host 1 $2.sh" >>"$tree/tests/schedule"
+	printf '%s\n' 'echo >>"$PATHD_TEST_BUILD/$(basename "$0" .sh).runs"' "$3" >"$tree/tests/$2.sh"
+}
+# A script that prints TEXT and fails in its first run, and passes in its second.
+fails_once() { # NAME TEXT
+	script all "$1" "echo 'ok start'; [ \$(wc -l <\"\$PATHD_TEST_BUILD/$1.runs\") = 1 ] || exit 0; $2"
+}
+script all passes 'echo "ok one"; echo "ok two"'
+script all fails 'echo "ok one"; echo "not ok two: wrong"'
+script all exits 'echo "ok one"; exit 3'
+script all silent 'true'
+script all skips 'echo "skip all: no test kernel"; exit 77'
+script all isolated '[ -z "$(ls /run/lock)" ] && [ "$(ls /sys/class/net | grep -c ^eth)" = 0 ] && [ $$ -lt 100 ] && echo "ok alone"'
+fails_once flaky 'echo "not ok late: timeout"'
+fails_once wrong-data 'echo "not ok read: differs"; echo "fatal: wrong data"'
+fails_once sanitizer 'echo "ERROR: AddressSanitizer: heap-use-after-free" >&2; exit 1'
+fails_once killed 'kill -SEGV $$'
+script long-broken crashes 'kill -KILL $$'
+
+run() { # ARGUMENT...: prints the exit status and the last line
+	env -u PATHD_TEST_BUILD -u PATHD_TEST_LOGS CI="${in_ci:-}" "$tree/tests/run" "$@" >"$work/output" 2>&1
+	echo "$? $(tail -n 1 "$work/output")"
+}
+attempts() { wc -l <"$tree/build-test/$1.runs"; } # NAME
+
+equals "a script that passes" "$(run passes)" "0 2 passed, 0 failed, 0 skipped"
+check "its CPU time is reported" grep -E 'ok +passes .* s CPU$' "$work/output"
+equals "a failed check, a bad exit status and no output are failures" "$(run fails exits silent)" \
+	"1 2 passed, 3 failed, 0 skipped"
+equals "a script that fails is repeated once" "$(attempts fails)" 2
+equals "a skip passes outside CI" "$(run passes skips)" "0 2 passed, 0 failed, 1 skipped"
+equals "a skip fails in CI" "$(in_ci=true run passes skips)" "1 2 passed, 0 failed, 1 skipped"
+equals "a script that passes in its second run does not fail the tests" "$(run flaky)" "0 1 passed, 0 failed, 0 skipped"
+check "it is listed as flaky" grep -E '^flaky .*: flaky$' "$work/output"
+check "the log of its first run is kept" grep '^not ok late' "$tree/build-test/logs/flaky.first/checks"
+equals "wrong data, a sanitizer report and a crash are failures" "$(run wrong-data sanitizer killed)" \
+	"1 3 passed, 3 failed, 0 skipped"
+equals "and are not retried" "$(attempts wrong-data) $(attempts sanitizer) $(attempts killed)" "1 1 1"
+equals "a part of the long tier that crashes is a failure" "$(run --long broken)" "1 0 passed, 1 failed, 0 skipped"
+[ "$(id -u)" != 0 ] || equals "a script has its own namespaces" "$(run isolated)" "0 1 passed, 0 failed, 0 skipped"
+echo 'error(' >>"$tree/meson.build"
+equals "a build that fails is a failure" "$(run passes)" "1 0 passed, 1 failed, 0 skipped"
