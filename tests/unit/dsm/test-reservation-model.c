@@ -4,12 +4,11 @@
  * reservation-oracle.c; and each run ends at rest.
  *
  * Usage: test-dsm-reservation-model [RUNS [FIRST-SEED]], or seed SEED, which tells all that happens.
- * Without FIRST-SEED the runs are new ones; those that fail are named.
+ * FIRST-SEED defaults to $PATHD_TEST_SEED, or to 0. The seed of each failed run is printed.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "base/array.h"
 
@@ -169,11 +168,9 @@ int main(int argc, char **argv)
 	const uint64_t runs = one ? 1 : read_number(argc, argv, 1, RUNS);
 	struct rig *rig = rig_new();
 	uint64_t broken = 0;
-	uint32_t first = 0;
+	const char *seed = getenv("PATHD_TEST_SEED");
+	const uint32_t first = (uint32_t)read_number(argc, argv, 2, seed ? strtoull(seed, NULL, 0) : 0);
 
-	if (argc < 3 && getrandom(&first, sizeof(first), 0) < 0)
-		return 1;
-	first = (uint32_t)read_number(argc, argv, 2, first);
 	for (uint64_t i = 0; i < runs; i++)
 		broken += !run_seed(rig, first + i, one);
 	rig_free(rig);
