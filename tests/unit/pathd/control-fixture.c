@@ -88,12 +88,16 @@ void fixture_write(struct fixture *fixture, int fd, const char *text)
 	fixture_turn(fixture);
 }
 
+/* Reads up to the NUL that ends a reply, and leaves the next reply in the socket. */
 static ssize_t take(int fd, char *bytes, size_t size)
 {
-	return recv(fd, bytes, size, MSG_DONTWAIT);
+	const ssize_t count = recv(fd, bytes, size, MSG_DONTWAIT | MSG_PEEK);
+
+	if (count <= 0)
+		return count;
+	return recv(fd, bytes, strnlen(bytes, (size_t)count - 1) + 1, MSG_DONTWAIT);
 }
 
-/* Byte by byte, so that nothing of the next answer is taken. */
 struct json_object *fixture_read(struct fixture *fixture, int fd)
 {
 	size_t length = 0;
@@ -102,15 +106,16 @@ struct json_object *fixture_read(struct fixture *fixture, int fd)
 	struct json_object *answer = NULL;
 
 	for (;;) {
-		ssize_t count = take(fd, bytes + length, 1);
+		ssize_t count = take(fd, bytes + length, capacity - length);
 
 		if (count < 0 && errno == EAGAIN) {
 			fixture_turn(fixture);
-			count = take(fd, bytes + length, 1);
+			count = take(fd, bytes + length, capacity - length);
 		}
 		if (count <= 0)
 			break;
-		if (bytes[length++] == '\0') {
+		length += (size_t)count;
+		if (bytes[length - 1] == '\0') {
 			answer = json_tokener_parse(bytes);
 			assert_non_null(answer);
 			break;
