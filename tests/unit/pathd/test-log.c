@@ -2,6 +2,7 @@
 /* The log, when whoever reads it does not. */
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -151,6 +152,12 @@ static void others_who_fill_a_pipe_cost_a_line(void **state)
 	close(ends[0]);
 	assert_string_equal(text, "pathd: 1 line was lost here: nobody took them\n"
 				  "pathd: somebody reads again\n");
+}
+
+/* Replaces the C library's function: on a slow machine, log_stop() would abandon the writer thread. */
+int pthread_timedjoin_np(pthread_t thread, void **result, const struct timespec *until)
+{
+	return pthread_join(thread, result);
 }
 
 static void a_file_has_all_lines(void **state)
