@@ -8,6 +8,6 @@ foreach name : ['fault', 'hex', 'utf8']
       include_directories : include_dir,
       dependencies : cmocka_dep,
     ),
-    suite : 'unit',
+    suite : ['unit', 'base'],
   )
 endforeach

@@ -22,7 +22,7 @@ foreach name : [
       files('test-' + name + '.c'),
       dependencies : [dsm_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'dsm'],
   )
 endforeach
 
@@ -42,7 +42,7 @@ foreach name : ['mark', 'sim-unit']
       link_with : sim_unit_lib,
       dependencies : [dsm_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'dsm'],
   )
 endforeach
 
@@ -53,6 +53,7 @@ reservation_rig_lib = static_library(
   reservation_rig_sources,
   include_directories : include_dir,
 )
+exhaustive_searches = ['race', 'reservation-every-order']
 foreach name : [
   'race',
   'reservation-every-order',
@@ -71,7 +72,7 @@ foreach name : [
       link_with : [reservation_rig_lib, sim_unit_lib],
       dependencies : [dsm_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', name in exhaustive_searches ? 'model' : 'dsm'],
     timeout : 900,
   )
 endforeach
@@ -88,6 +89,6 @@ test(
     include_directories : include_dir,
     override_options : ['b_sanitize=none', 'optimization=2'],
   ),
-  suite : 'unit',
+  suite : ['unit', 'model'],
   timeout : 900,
 )

@@ -17,6 +17,6 @@ foreach name : [
   test(
     name,
     executable(name, name + '.c', dependencies : [initiator_dep, cmocka_dep]),
-    suite : 'unit',
+    suite : ['unit', 'initiator'],
   )
 endforeach

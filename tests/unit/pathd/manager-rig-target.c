@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -318,6 +319,8 @@ void rig_portal_open(struct rig *rig, struct rig_portal *portal)
 	list_init(&portal->connections);
 	portal->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	assert_true(portal->fd >= 0);
+	/* Accepted sockets inherit this. Nagle's algorithm would delay a response in real time. */
+	assert_int_equal(setsockopt(portal->fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int)), 0);
 	assert_int_equal(bind(portal->fd, (struct sockaddr *)&address, length), 0);
 	assert_int_equal(listen(portal->fd, 64), 0);
 	assert_int_equal(getsockname(portal->fd, (struct sockaddr *)&address, &length), 0);

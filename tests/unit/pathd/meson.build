@@ -1,52 +1,103 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A row: name of test-NAME.c : what it links beside cmocka.
+# Each test is in the suite "unit" and in the suite of the source directory that it tests.
+
+# A program that links this runs in virtual time; see virtual-time.c.
+virtual_time_links = []
+foreach name : [
+  'clock_nanosleep',
+  'getrandom',
+  'nanosleep',
+  'pthread_cond_broadcast',
+  'pthread_cond_signal',
+  'pthread_cond_timedwait',
+  'pthread_cond_wait',
+  'pthread_create',
+  'pthread_join',
+  'pthread_mutex_lock',
+  'pthread_mutex_unlock',
+  'sd_event_add_time',
+  'sd_event_add_time_relative',
+  'sd_event_run',
+  'sd_event_source_set_time_accuracy',
+  'sem_clockwait',
+  'sem_post',
+  'sem_wait',
+  'time',
+  'usleep',
+]
+  virtual_time_links += '-Wl,--wrap=' + name
+endforeach
+virtual_time_dep = declare_dependency(
+  link_whole : static_library(
+    'virtual-time',
+    files('virtual-time.c'),
+    include_directories : include_dir,
+    dependencies : systemd_dep,
+  ),
+  link_args : virtual_time_links,
+  dependencies : [systemd_dep, threads_dep],
+)
+
+# For each suite, the NAME of test-NAME.c and its dependencies other than cmocka.
 pathd_tests = {
-  'cause' : [causes_dep],
-  'config' : [state_dep],
-  'conflict' : [conflict_dep],
-  'config-man' : [state_dep],
-  'corosync' : [state_dep],
-  'dm-change' : [dm_table_dep, policies_dep],
-  'dm-table' : [dm_table_dep, policies_dep],
-  'disks-address' : [disks_dep],
-  'disks-crew' : [disks_dep],
-  'disks-renew' : [disks_dep],
-  'disks-scan' : [disks_dep],
-  'disks-sg' : [disks_dep],
-  'disks-table' : [disks_dep],
-  'disks-uevent' : [disks_dep],
-  'group' : [state_dep],
-  'machine' : [state_dep],
-  'import' : [import_dep, state_dep],
-  'inherit' : [state_dep],
-  'interface' : [state_dep],
-  'isids' : [state_dep],
-  'pool' : [state_dep],
-  'nbd-protocol' : [nbd_protocol_dep],
-  'netlink' : [netlink_codec_dep],
-  'netlink-watch' : [netlink_codec_dep],
-  'order' : [engine_dep],
-  'record' : [open_iscsi_dep],
-  'secrets' : [state_dep],
-  'store' : [state_dep],
-  'store-kill' : [state_dep],
-  'system-maps' : [state_dep],
-  'varlink' : [varlink_dep],
-  'worker' : [engine_dep],
+  'control' : {
+    'cause' : [causes_dep],
+    'varlink' : [varlink_dep],
+  },
+  'engine' : {
+    'nbd-protocol' : [nbd_protocol_dep],
+    'order' : [engine_dep],
+    'worker' : [engine_dep],
+  },
+  'kernel' : {
+    'conflict' : [conflict_dep],
+    'dm-change' : [dm_table_dep, policies_dep],
+    'dm-table' : [dm_table_dep, policies_dep],
+    'disks-address' : [disks_dep],
+    'disks-crew' : [disks_dep],
+    'disks-renew' : [disks_dep],
+    'disks-scan' : [disks_dep, virtual_time_dep],
+    'disks-sg' : [disks_dep],
+    'disks-table' : [disks_dep],
+    'disks-uevent' : [disks_dep],
+    'netlink' : [netlink_codec_dep],
+    'netlink-watch' : [netlink_codec_dep],
+  },
+  'state' : {
+    'config' : [state_dep],
+    'config-man' : [state_dep],
+    'corosync' : [state_dep],
+    'group' : [state_dep, virtual_time_dep],
+    'machine' : [state_dep],
+    'inherit' : [state_dep],
+    'interface' : [state_dep],
+    'isids' : [state_dep],
+    'pool' : [state_dep],
+    'secrets' : [state_dep],
+    'store' : [state_dep],
+    'store-kill' : [state_dep],
+    'system-maps' : [state_dep],
+  },
+  'tools' : {
+    'import' : [import_dep, state_dep],
+    'record' : [open_iscsi_dep],
+  },
 }
 
-foreach name, deps : pathd_tests
-  test(
-    name,
-    executable(
-      'test-' + name,
-      files('test-' + name + '.c'),
-      include_directories : include_dir,
-      dependencies : deps + [cmocka_dep],
-      c_args : ['-DSOURCE_ROOT="@0@"'.format(meson.project_source_root())],
-    ),
-    suite : 'unit',
-  )
+foreach suite, tests : pathd_tests
+  foreach name, deps : tests
+    test(
+      name,
+      executable(
+        'test-' + name,
+        files('test-' + name + '.c'),
+        include_directories : include_dir,
+        dependencies : deps + [cmocka_dep],
+        c_args : ['-DSOURCE_ROOT="@0@"'.format(meson.project_source_root())],
+      ),
+      suite : ['unit', suite],
+    )
+  endforeach
 endforeach
 
 foreach name, deps : {'log' : [threads_dep], 'notify' : [systemd_dep], 'run-lock' : []}
@@ -59,7 +110,7 @@ foreach name, deps : {'log' : [threads_dep], 'notify' : [systemd_dep], 'run-lock
       dependencies : deps + [cmocka_dep],
       c_args : '-DJOURNAL_SOCKET="test-log.socket"',
     ),
-    suite : 'unit',
+    suite : ['unit', 'daemon'],
   )
 endforeach
 test(
@@ -70,7 +121,7 @@ test(
     include_directories : [include_dir, include_directories('../../../pathd')],
     dependencies : [turn_dep, threads_dep, cmocka_dep],
   ),
-  suite : 'unit',
+  suite : ['unit', 'daemon'],
 )
 test(
   'charon',
@@ -78,10 +129,10 @@ test(
     'test-charon',
     files('../../../pathd/sessions/charon.c', '../../../pathd/sessions/vici.c', 'test-charon.c'),
     include_directories : [include_dir, include_directories('../../../pathd', '../../..')],
-    dependencies : [state_dep, systemd_dep, cmocka_dep],
+    dependencies : [state_dep, systemd_dep, virtual_time_dep, cmocka_dep],
     c_args : '-DCHARON_SOCKET="charon.vici"',
   ),
-  suite : 'unit',
+  suite : ['unit', 'manager'],
   timeout : 120,
 )
 
@@ -118,22 +169,32 @@ foreach name : [
       files('test-' + name + '.c'),
       objects : manager_rig,
       include_directories : include_dir,
-      dependencies : [manager_dep, cmocka_dep],
+      dependencies : [manager_dep, virtual_time_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'manager'],
     timeout : 120,
   )
 endforeach
+manager_rig_interface = static_library(
+  'manager-rig-interface',
+  files('manager-rig-interface.c'),
+  dependencies : [manager_dep, varlink_dep, cmocka_dep],
+).extract_all_objects(recursive : false)
+manager_rig_reserve = static_library(
+  'manager-rig-reserve',
+  files('manager-rig-reserve.c'),
+  dependencies : [manager_dep, varlink_dep, cmocka_dep],
+).extract_all_objects(recursive : false)
 # What is told of its objects is held against the interface.
 test(
   'manager-views',
   executable(
     'test-manager-views',
-    files('manager-rig-interface.c', 'test-manager-views.c'),
-    objects : manager_rig,
-    dependencies : [manager_dep, varlink_dep, cmocka_dep],
+    files('test-manager-views.c'),
+    objects : [manager_rig, manager_rig_interface],
+    dependencies : [manager_dep, varlink_dep, virtual_time_dep, cmocka_dep],
   ),
-  suite : 'unit',
+  suite : ['unit', 'manager'],
   timeout : 120,
 )
 foreach name : ['manager-fences', 'manager-marks', 'manager-missing', 'manager-reservations']
@@ -141,13 +202,13 @@ foreach name : ['manager-fences', 'manager-marks', 'manager-missing', 'manager-r
     name,
     executable(
       'test-' + name,
-      files('manager-rig-interface.c', 'manager-rig-reserve.c', 'test-' + name + '.c'),
-      objects : manager_rig,
+      files('test-' + name + '.c'),
+      objects : [manager_rig, manager_rig_interface, manager_rig_reserve],
       include_directories : include_dir,
       link_with : sim_unit_lib,
-      dependencies : [manager_dep, varlink_dep, cmocka_dep],
+      dependencies : [manager_dep, varlink_dep, virtual_time_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'manager'],
     timeout : 120,
   )
 endforeach
@@ -160,7 +221,7 @@ foreach name : ['admission', 'events', 'hash', 'map-silence', 'pace', 'unit-comp
       include_directories : include_dir,
       dependencies : [manager_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'manager'],
   )
 endforeach
 
@@ -185,9 +246,9 @@ foreach name : ['control', 'control-access', 'control-server']
       files('test-' + name + '.c'),
       include_directories : include_directories('../../../pathd/control'),
       link_with : control_rig_lib,
-      dependencies : [control_dep, state_dep, policies_dep, cmocka_dep],
+      dependencies : [control_dep, state_dep, policies_dep, virtual_time_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'control'],
   )
 endforeach
 
@@ -201,11 +262,16 @@ foreach name : ['doctor', 'pathctl', 'pathctl-render', 'pathctl-table']
       include_directories : include_directories('../../../pathd'),
       dependencies : [pathctl_dep, state_dep, threads_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'tools'],
   )
 endforeach
 
 # Other clients of the daemon, against one that answers by a table.
+fake_pathd_lib = static_library(
+  'fake-pathd',
+  files('fake-pathd.c'),
+  dependencies : [threads_dep, cmocka_dep],
+)
 foreach name, deps : {
   'fence' : [fence_dep],
   'iscsiadm' : [iscsiadm_dep, causes_dep],
@@ -219,10 +285,11 @@ foreach name, deps : {
     name,
     executable(
       'test-' + name,
-      files('fake-pathd.c', 'test-' + name + '.c'),
+      files('test-' + name + '.c'),
+      link_with : fake_pathd_lib,
       dependencies : deps + [threads_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'tools'],
   )
 endforeach
 
@@ -230,15 +297,16 @@ endforeach
 test(
   'sessions',
   executable('test-sessions', files('test-sessions.c'),
-    dependencies : [kernel_sessions_dep, cmocka_dep]),
-  suite : 'unit',
+    dependencies : [kernel_sessions_dep, virtual_time_dep, cmocka_dep]),
+  suite : ['unit', 'kernel'],
 )
 
 # Maps in a kernel that is a table and a log.
 test(
   'maps',
-  executable('test-maps', files('test-maps.c'), dependencies : [maps_dep, cmocka_dep]),
-  suite : 'unit',
+  executable('test-maps', files('test-maps.c'),
+    dependencies : [maps_dep, virtual_time_dep, cmocka_dep]),
+  suite : ['unit', 'kernel'],
 )
 
 # The kernel plane between parts that only note what they are asked.
@@ -246,14 +314,14 @@ test(
   'kernel-table',
   executable('test-kernel-table', files('test-kernel-table.c'),
     dependencies : [kernel_glue_dep, cmocka_dep]),
-  suite : 'unit',
+  suite : ['unit', 'kernel'],
 )
 test(
   'kernel',
   executable(
     'test-kernel',
     files('../../../pathd/log.c', 'kernel-rig.c', 'test-kernel.c'),
-    dependencies : [kernel_glue_dep, cmocka_dep],
+    dependencies : [kernel_glue_dep, virtual_time_dep, cmocka_dep],
   ),
-  suite : 'unit',
+  suite : ['unit', 'kernel'],
 )

@@ -7,6 +7,6 @@ foreach name : ['policy-plan', 'policy-choose', 'policy-check', 'policy-slow-pat
       files('test-' + name + '.c'),
       dependencies : [policies_dep, cmocka_dep],
     ),
-    suite : 'unit',
+    suite : ['unit', 'policies'],
   )
 endforeach
