@@ -14,6 +14,10 @@ static inline uint64_t now_us(const struct rig *rig)
 	return now;
 }
 
+/* Deadlines are whole milliseconds, so a timer can fire up to 1 ms early. */
+#define assert_elapsed_ms(rig, since_us, ms) \
+	assert_in_range(now_us(rig) - (since_us), (ms) * 1000ULL - 999, (ms) * 1000ULL)
+
 static inline struct manager_status status_of(struct rig *rig)
 {
 	struct manager_status status;

@@ -231,7 +231,6 @@ struct rig_reserve *rig_reserve_new(uint32_t quirks)
 
 	assert_non_null(reserve);
 	reserve->rig = rig_new();
-	reserve->rig->config->session.login_timeout_ms = 15000; /* many units on a busy machine */
 	list_init(&reserve->commands);
 	for (size_t i = 0; i < RIG_LUNS; i++)
 		sim_unit_init(&reserve->units[i], quirks);

@@ -17,6 +17,7 @@
 
 #define PATIENCE_US 20000000
 #define TIMEOUT_MS 1500
+#define GRACE_MS 200 /* as in kernel/scsi/calls.c */
 #define FIRST_SCAN_US 500000
 
 static const struct disk_port address = { .host = INT32_MAX };
@@ -83,9 +84,8 @@ static void the_wait_for_scans_of_others_does_not_count(void **state)
 	sem_post(&gate);
 	await_answer(&first);
 	await_answer(&second); /* a scan that hangs is not waited for */
-	/* On a machine that stands still, the time of both is over before the first scan ends. */
-	if (first.answered_us < begun_us + TIMEOUT_MS * 1000ULL)
-		assert_true(second.answered_us >= first.answered_us + TIMEOUT_MS * 1000ULL);
+	assert_int_equal(first.answered_us - begun_us, FIRST_SCAN_US);
+	assert_int_equal(second.answered_us - first.answered_us, (TIMEOUT_MS + GRACE_MS) * 1000);
 
 	sem_post(&gate);
 	while (!list_empty(&port->scans))

@@ -309,9 +309,9 @@ static void a_long_hold_is_made_longer_in_time(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
-	rig_run(&rig, 4300);
+	rig_run(&rig, 4499);
 	rig_heard(&rig, "fail 1; down 1 lost; ");
-	rig_run(&rig, 400);
+	rig_run(&rig, 1);
 	rig_heard(&rig, "hold what 1 lost for 16 s; "); /* not longer: the daemon may end */
 }
 
@@ -320,9 +320,9 @@ static void a_barrier_that_takes_long_gets_its_turn(void **state)
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	plane_kernel.session_barrier(rig.plane, 1, 5, true);
-	rig_run(&rig, 800);
+	rig_run(&rig, 999);
 	rig_heard(&rig, "fail 1; down 1 lost; ");
-	rig_run(&rig, 400);
+	rig_run(&rig, 1);
 	rig_heard(&rig, "depth 102:5: 1; ");
 	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
 	rig_heard(&rig, "depth 102:5: 32; hold what 1 lost for 0 s; renew 101; ");

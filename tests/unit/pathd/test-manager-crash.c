@@ -140,7 +140,7 @@ static void time_tells_where_nobody_else_can(void **state)
 	begun_us = now_us(rig);
 	kill_and_restart(rig);
 	rig_run(rig, is_open);
-	assert_true(now_us(rig) - begun_us >= 499000); /* deadlines are whole milliseconds */
+	assert_elapsed_ms(rig, begun_us, 500);
 	assert_int_equal(events_about(rig, "map", "without proof"), 0); /* the session has said it */
 }
 
@@ -314,19 +314,15 @@ static uint64_t crash_with_a_stuck_write(struct rig *rig)
 
 static void assert_time_is_over(struct rig *rig, uint64_t begun_us)
 {
-	assert_true(now_us(rig) - begun_us >= (UNASKED_MS - 1) * 1000);
+	assert_elapsed_ms(rig, begun_us, UNASKED_MS);
 }
 
 static void assert_only_time_opens(struct rig *rig, uint64_t begun_us)
 {
-	bool waited;
-
 	rig_run(rig, has_a_map);
-	waited = now_us(rig) - begun_us < UNASKED_MS * 900; /* a slow host may have used the time up */
 	rig_run(rig, is_open);
 	assert_time_is_over(rig, begun_us);
-	if (waited)
-		assert_int_equal(events_about(rig, "map", "without proof"), 1);
+	assert_int_equal(events_about(rig, "map", "without proof"), 1);
 }
 
 /* The unit is shown when all sessions have had their lists. Returns when the crash was. */

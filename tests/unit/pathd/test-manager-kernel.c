@@ -242,7 +242,7 @@ static void a_login_by_hand_asks_instead_of_another_portal(void **state)
 	struct rig_answer answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
-	rig->ops.holds_lost_ms = 4000;
+	rig->ops.holds_lost_ms = 2000;
 	rig->config->session.timers.path_timeout_ms = 3000;
 	rig_log_in(rig, &patient);
 	rig->nothing_lost = false;

@@ -214,7 +214,7 @@ static void time_counts_while_nobody_answers(void **state)
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
 		rig_lose(rig, id, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_proven);
-	assert_true(now_us(rig) - lost_us >= 499000); /* deadlines are whole milliseconds */
+	assert_elapsed_ms(rig, lost_us, 500);
 }
 
 /* The last question of a probe takes until then: its answer and the end of the time come together. */

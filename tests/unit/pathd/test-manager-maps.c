@@ -430,7 +430,6 @@ static void a_list_of_many_units_is_read_to_its_end(void **state)
 	struct rig *rig = *state;
 
 	rig->empty_luns = 600;
-	rig->config->session.login_timeout_ms = 60000;
 	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	assert_true(has_two_maps(rig));

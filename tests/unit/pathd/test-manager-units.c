@@ -218,7 +218,7 @@ static bool scans_have_passed(struct rig *rig)
 	return now_us(rig) >= scans_until_us;
 }
 
-/* Five times the scan-interval; on a slow machine fewer pass, and less is shown. */
+/* Five times the scan-interval. */
 static void let_scans_pass(struct rig *rig)
 {
 	scans_until_us = now_us(rig) + 50000;

@@ -332,7 +332,7 @@ static void a_shorter_wait_begins_when_the_files_are_read(void **state)
 	say(rig, storage(rig, ""));
 	rig_run(rig, NULL);
 	assert_int_equal(rig_map(rig, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
-	assert_true(rig_map(rig, NULL)->no_path_timeout_ms > PLANE_HOLD_MS);
+	assert_true(rig_map(rig, NULL)->no_path_timeout_ms >= PLANE_HOLD_MS + 50);
 	for (unsigned int i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].manner = RIG_ANSWERS;
 	rig_run(rig, has_four_up);
