@@ -126,6 +126,7 @@ disown $terminal
 kill -HUP -- "-$terminal"
 touch "$work/bin/go"
 check "who closes the terminal does not end it" wait_for is_told "^pathctl map list"
+wait_for flock --nonblock "$work/run/pathd-changeover" true # that import has exited
 
 # ---- and back ----
 

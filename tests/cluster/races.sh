@@ -3,14 +3,17 @@
 # Two nodes that fence each other at the same moment, again and again: one of them wins, and it wins
 # all units.
 . "$(dirname "$0")/lib.sh" "$@"
-# As many rounds as fit into these seconds, 30 where a slow machine lets us.
-rounds_most=${PATHD_RACES:-200} rounds_wanted=30 seconds=120 seconds_most=400
+rounds=${PATHD_RACES:-40}
+RANDOM=${PATHD_TEST_SEED:-1}
+# The head start of one node is about as long as it takes to start pathctl and store the fence.
+head_start_ms=300
+[ "$KERNEL" != uml ] || head_start_ms=80
 
 start_cluster
 
 # The loser's exit status is 3 or 4: fenced before it began, or meanwhile.
 race() { # sets $winner and $loser, or prints what is wrong
-	local pause=$((1000 + RANDOM % 300)) status_a status_b said_a said_b holders
+	local pause=$((1000 + RANDOM % head_start_ms)) status_a status_b said_a said_b holders
 	# Who lost the last time has more to write to its disk before: it begins first.
 	ask "$loser" pr fence "${ids[$winner]}" --all
 	read -r -t "0.${pause:1}" -u "$nap_fd" _
@@ -32,15 +35,14 @@ mkfifo "$work/nap"
 exec {nap_fd}<>"$work/nap"
 declare -A wins=([a]=0 [b]=0) ids=([a]=1 [b]=2)
 winner=a loser=b close=0
-for ((round = 0; round < rounds_most && SECONDS < seconds_most; round++)); do
-	[ $round -lt $rounds_wanted ] || [ $SECONDS -lt $seconds ] || break
+for ((round = 0; round < rounds; round++)); do
 	race >"$work/race" || { not_ok "round $round: one winner, on all units" "$(tr '\n' ' ' <"$work/race")"; break; }
 	wins[$winner]=$((wins[$winner] + 1))
 	# Who has not noticed yet that it is fenced is told so by its first unfence, and stays out.
 	{ all_are $loser fenced 0 && on $loser pr unfence --all; } >"$work/race" ||
 		{ not_ok "round $round: $loser comes back" "$(tr '\n' ' ' <"$work/race") $(on $loser pr status)"; break; }
 done
-at_least "rounds with one winner, who had all units" "$round" 10
+equals "every round has one winner on all LUNs" "$round" "$rounds"
 at_least "each wins now and then: a" "${wins[a]}" 1
 at_least "each wins now and then: b" "${wins[b]}" 1
 echo "$round rounds: a won ${wins[a]}, b ${wins[b]}; the loser had begun in $close" >&2

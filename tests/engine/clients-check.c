@@ -335,7 +335,7 @@ static void who_blocks_in_sending_goes_on_when_there_is_memory(void **state)
 	static struct long_write write;
 	int hoarders[HOARDERS];
 
-	write = (struct long_write){ .client = connect_client() };
+	write.client = connect_client();
 	put_be32(write.bytes, 0x25609513);
 	put_be16(write.bytes + 6, NBD_WRITE);
 	put_be64(write.bytes + 16, 2 * MUTE_BYTE);
