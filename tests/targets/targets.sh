@@ -38,8 +38,8 @@ targets_end() {
 		rm -rf "$pid"
 	done
 	# Under tests/run, $work disappears with the test's mount namespace.
-	if [ -n "${PATHD_TEST_LOGS:-}" ] && [ -n "${scenario_failed:-}" -o "${failures:-0}" != 0 ]; then
-		(cd "$work" && find . -maxdepth 2 \( -name '*.log' -o -name '*.txt' \) -size -20M -exec cp --parents -t "$PATHD_TEST_LOGS" {} +)
+	if [ -n "${PATHD_TEST_LOGS:-}" ]; then
+		(cd "$work" && find . -maxdepth 2 \( -name '*.log' -o -name '*.txt' \) ! -name '*lat.*' -size -20M -exec cp --parents -t "$PATHD_TEST_LOGS" {} +)
 	fi
 	if [ -n "${PATHD_TEST_KEEP:-}" ]; then
 		echo "kept $work" >&2
