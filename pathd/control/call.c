@@ -21,6 +21,7 @@ struct call {
 	struct control *control;
 	struct client *client; /* NULL: nobody waits */
 	struct varlink_call request;
+	char oneway_caller[ACCESS_WHO_SIZE]; /* a oneway call has no client to query later */
 
 	/* While the manager works on it. */
 	const char *kind;
@@ -52,11 +53,13 @@ struct call *call_new(struct control *control, struct client *client, struct var
 	if (!call)
 		return NULL;
 	call->control = control;
-	call->client = client;
+	call->client = request->oneway ? NULL : client;
+	if (request->oneway)
+		client_who(client, call->oneway_caller);
 	call->request = *request;
 	*request = (struct varlink_call){ 0 };
 	list_append(control_calls(control), &call->node);
-	if (client)
+	if (call->client)
 		client_call_begun(client, call);
 	return call;
 }
@@ -99,7 +102,10 @@ struct control *call_control(const struct call *call)
 
 void call_who(const struct call *call, char text[ACCESS_WHO_SIZE])
 {
-	client_who(call->client, text);
+	if (call->client)
+		client_who(call->client, text);
+	else
+		memcpy(text, call->oneway_caller, ACCESS_WHO_SIZE);
 }
 
 /* ---- parameters ---- */

@@ -101,7 +101,7 @@ void dispatch_message(struct control *control, struct client *client, const char
 	/* The JSON lives as long as the call, which may end before this function does. */
 	request = parsed;
 	json_object_get(request.message);
-	call = call_new(control, request.oneway ? NULL : client, &parsed);
+	call = call_new(control, client, &parsed);
 	if (!call) {
 		varlink_call_free(&parsed);
 		client_finish(client);

@@ -109,8 +109,8 @@ void dispatch_refuse(struct client *client, const struct fault *fault);
 /* ---- call.c ---- */
 
 /**
- * call_new - takes the request's JSON over on success.
- * @client: NULL: nobody waits for the answer
+ * call_new - create a call, which on success takes ownership of the request's JSON.
+ * @client: the caller; it gets no reply if the request is oneway
  */
 struct call *call_new(struct control *control, struct client *client, struct varlink_call *request);
 

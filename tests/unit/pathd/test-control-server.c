@@ -241,6 +241,19 @@ static void a_oneway_call_has_no_answer(void **state)
 	close(fd);
 }
 
+static void a_oneway_reservation_request_is_executed(void **state)
+{
+	struct fixture *fixture = *state;
+	const int fd = fixture_connect(fixture);
+
+	fixture_write(fixture, fd,
+		      "{\"method\":\"org.pathd.ChangeReservation\","
+		      "\"parameters\":{\"action\":\"join\"},\"oneway\":true}");
+	assert_non_null(strstr(fixture->manager.asked, "reservation"));
+	fake_done(&fixture->manager, NULL);
+	close(fd);
+}
+
 static void who_half_closes_still_gets_the_answer(void **state)
 {
 	struct fixture *fixture = *state;
@@ -635,6 +648,7 @@ int main(void)
 		WITH_SERVER(many_calls_in_one_write_are_all_answered),
 		WITH_SERVER(a_call_goes_first_but_holds_up_nobody),
 		WITH_SERVER(a_oneway_call_has_no_answer),
+		WITH_SERVER(a_oneway_reservation_request_is_executed),
 		WITH_SERVER(who_half_closes_still_gets_the_answer),
 		WITH_SERVER(a_client_may_leave_before_the_answer),
 		WITH_SERVER(the_server_may_end_before_the_answer),
