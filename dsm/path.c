@@ -48,6 +48,11 @@ bool dsm_path_carries_io(const struct dsm_path *path)
 	       dsm_alua_state_active(path->unit.port.state);
 }
 
+bool dsm_path_probe_pending(const struct dsm_path *path)
+{
+	return path->probe_out || (path->timers & PATH_TIMER_PROBE);
+}
+
 static uint32_t ask_probe(struct dsm_path *path, uint64_t now_ms)
 {
 	path_timer_clear(path, PATH_TIMER_PROBE);

@@ -2,6 +2,8 @@
 /* Two looks at a unit. */
 #include <string.h>
 
+#include "base/array.h"
+
 #include "pathd/dsm-unit.h"
 
 static bool same_limits(const struct dsm_limits *a, const struct dsm_limits *b)
@@ -66,6 +68,48 @@ uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *
 	if (!same_port(&before->port, &after->port))
 		changes |= DSM_UNIT_PORT;
 	return changes;
+}
+
+/* 0 means that the LUN reported no limit. */
+static uint64_t smaller_limit(uint64_t a, uint64_t b)
+{
+	return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
+static bool has_write_same(const struct dsm_limits *limits)
+{
+	return limits->max_write_same_blocks > 0 || limits->unmap_write_same;
+}
+
+void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *other)
+{
+	const struct dsm_limits a = *limits;
+	const struct dsm_limits *b = other;
+
+	limits->write_cache = a.write_cache || b->write_cache;
+	limits->fua = a.fua && b->fua;
+	limits->max_transfer_blocks =
+		(uint32_t)smaller_limit(a.max_transfer_blocks, b->max_transfer_blocks);
+	limits->optimal_transfer_blocks = MAX_OF(a.optimal_transfer_blocks, b->optimal_transfer_blocks);
+	if (limits->max_transfer_blocks != 0)
+		limits->optimal_transfer_blocks =
+			MIN_OF(limits->optimal_transfer_blocks, limits->max_transfer_blocks);
+	limits->optimal_granularity_blocks =
+		MAX_OF(a.optimal_granularity_blocks, b->optimal_granularity_blocks);
+	limits->unmap = a.unmap && b->unmap;
+	limits->max_unmap_blocks = MIN_OF(a.max_unmap_blocks, b->max_unmap_blocks);
+	limits->max_unmap_descriptors = MIN_OF(a.max_unmap_descriptors, b->max_unmap_descriptors);
+	limits->unmap_granularity_blocks =
+		MAX_OF(a.unmap_granularity_blocks, b->unmap_granularity_blocks);
+	limits->max_write_same_blocks =
+		has_write_same(&a) && has_write_same(b)
+			? smaller_limit(a.max_write_same_blocks, b->max_write_same_blocks)
+			: 0;
+	limits->write_same_non_zero = a.write_same_non_zero || b->write_same_non_zero;
+	limits->unmap_write_same = a.unmap_write_same && b->unmap_write_same;
+	limits->unmap_reads_zero = a.unmap_reads_zero && b->unmap_reads_zero;
+	limits->provisioned = a.provisioned && b->provisioned;
+	limits->rotational = a.rotational || b->rotational;
 }
 
 /* A page of a unit that is not there (any more) has a peripheral qualifier. */

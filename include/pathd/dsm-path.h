@@ -166,6 +166,9 @@ bool dsm_path_in_service(const struct dsm_path *path);
 /** May reads and writes be sent on it? In service and its port group is active. */
 bool dsm_path_carries_io(const struct dsm_path *path);
 
+/** Returns whether a probe is running or scheduled, so that ->unit may be about to change. */
+bool dsm_path_probe_pending(const struct dsm_path *path);
+
 /** "usable", "admin-failed", … as shown by pathctl. */
 const char *dsm_path_state_name(enum dsm_path_state state);
 /** A phrase for people: "connection lost". */

@@ -99,6 +99,14 @@ enum dsm_unit_change {
  */
 uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *after);
 
+/**
+ * dsm_limits_combine - restrict @limits so that they are also safe on a path that reports @other.
+ *
+ * The result has a write cache if either has one, an optional feature only if both have it, and the
+ * smaller of each maximum. Hints such as the optimal transfer length take the larger value.
+ */
+void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *other);
+
 /** A disk by its type, but there to manage the array by: no data belongs on it. */
 bool dsm_product_manages(const struct dsm_product *product);
 

@@ -217,6 +217,7 @@ struct plane_path {
 	uint32_t path_id; /* the manager's number; never used again for another path */
 	uint32_t session_id;
 	bool usable;    /* may carry I/O; false: known, and kept ready where that costs nothing */
+	bool mismatched; /* too small for the map, or write-protected; never with ->usable */
 	uint32_t nexus; /* the admission gate: see the top of this file; 0 while not usable */
 	uint32_t admission; /* grows when the path was found good again: the plane forgives it */
 	uint64_t doubts; /* the last one that was heard before the unit said who it is; 0: none */
@@ -526,6 +527,9 @@ struct plane_ops {
 	void (*map_give_up)(struct plane *plane, const char *identity);
 	/** The name of a map of this WWID that was there before open(); false: there was none. */
 	bool (*map_found)(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
+	/** Reads the size and mode of such a map's table. Returns false if there is no table. */
+	bool (*map_found_table)(struct plane *plane, const char *identity, uint64_t *size_bytes,
+				bool *read_only);
 	/** The WWID of the map that was there before open() and has this unit's disk; "": none has. */
 	void (*unit_map)(struct plane *plane, uint32_t session_id, uint64_t lun,
 			 char identity[PLANE_NAME_MAX]);

@@ -176,6 +176,7 @@ static void look_up(struct plane *plane, const struct kernel_map *map, struct ke
 	path->size_sectors = disk.size_sectors;
 	/* A unit may move long after it has agreed to: scsi_dh_alua, too, reads its state with a rescan. */
 	rescan = kernel_path_has_switched(path);
+	rescan |= kernel_path_became_writable(path, map->unit.read_only);
 	rescan |= kernel_path_ask_size(path, wanted_sectors(map), session->nexus);
 	if (rescan)
 		disks_rescan(plane->disks, &session->port, path->path.lun);
@@ -454,6 +455,17 @@ bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE
 
 	dm_maps_visit_found(plane->kernel_maps, on_found_map, &search);
 	return search.found;
+}
+
+bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
+			    bool *read_only)
+{
+	uint64_t sectors;
+
+	if (!dm_maps_found_table(plane->kernel_maps, identity, &sectors, read_only))
+		return false;
+	*size_bytes = sectors * SECTOR_BYTES;
+	return true;
 }
 
 void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,

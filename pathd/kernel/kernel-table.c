@@ -12,7 +12,8 @@ static bool all_agree(const struct kernel_path *paths, size_t count, uint64_t se
 	size_t usable = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		if (!may_carry(&paths[i]))
+		/* A standby port may refuse READ CAPACITY. Its disk has no place in the table. */
+		if (!may_carry(&paths[i]) || paths[i].size_sectors == 0)
 			continue;
 		usable++;
 		if (paths[i].size_sectors != sectors)
@@ -32,7 +33,7 @@ static uint64_t choose_size(const struct kernel_path *paths, size_t count, uint6
 /* A device that has shrunk already keeps its place until the map follows. */
 static bool has_place(const struct kernel_path *path, uint64_t size, bool changing)
 {
-	return path->device != 0 &&
+	return path->device != 0 && !path->path.mismatched &&
 	       (path->size_sectors >= size || (changing && path->listed));
 }
 
@@ -94,6 +95,18 @@ bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uin
 	path->asked_nexus = nexus;
 	path->asked_sectors = wanted_sectors;
 	path->asked_admission = path->path.admission;
+	return true;
+}
+
+bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only)
+{
+	if (map_read_only || path->path.mismatched) {
+		path->maybe_read_only = true;
+		return false;
+	}
+	if (!path->maybe_read_only || !may_carry(path))
+		return false;
+	path->maybe_read_only = false;
 	return true;
 }
 

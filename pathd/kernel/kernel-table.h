@@ -42,6 +42,7 @@ struct kernel_path {
 	uint64_t asked_sectors; /* the size was read again, hoping for this one; */
 	uint32_t asked_nexus;   /* on that nexus; 0: not asked */
 	uint32_t asked_admission;
+	bool maybe_read_only;      /* the sd driver may have cached that it is write-protected */
 	bool switching;            /* its port group was asked to become active, */
 	uint32_t switch_admission; /* when it had this one */
 };
@@ -65,6 +66,12 @@ void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_
 
 /** Must the kernel read the device's size again? Says so once for each size, nexus and admission. */
 bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus);
+
+/**
+ * Returns true once when a disk that may have been write-protected is needed for writing. The disk
+ * must then be rescanned: until that, the sd driver refuses to open it for a writable table.
+ */
+bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only);
 
 /** Was its port group asked to become active, and has done so? Says so once. */
 bool kernel_path_has_switched(struct kernel_path *path);

@@ -162,6 +162,7 @@ const struct plane_ops plane_kernel = {
 	.map_expect = kernel_map_expect,
 	.unit_expect = kernel_unit_expect,
 	.map_found = kernel_map_found,
+	.map_found_table = kernel_map_found_table,
 	.unit_map = kernel_unit_map,
 	.map_give_up = kernel_map_give_up,
 	.map_look = kernel_map_look,

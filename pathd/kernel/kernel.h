@@ -308,6 +308,8 @@ void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_
 		       uint32_t no_path_timeout_ms);
 void kernel_map_give_up(struct plane *plane, const char *identity);
 bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
+bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
+			    bool *read_only);
 void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX]);
 void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun);

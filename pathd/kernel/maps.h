@@ -155,3 +155,6 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 			 void *owner);
 /** The WWID of the one whose table names the device; NULL: none does. Valid until the next call. */
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
+/** Reads the size and mode of a map that existed at open. Returns false if it has no table. */
+bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
+			 bool *read_only);

@@ -158,6 +158,12 @@ static const struct event_row rows[] = {
 	  "The unit of map @PATHD_OBJECT@ has another user on this host",
 	  "Something uses one of its disks beside the map. Two users destroy each other's data: "
 	  "end the other one at once, and use the map." },
+	{ EVENT_PATH_MISMATCH, NULL, NULL, "path-mismatch",
+	  "ba96b6351c8a43a5a5d93bb3d487eb32",
+	  "Path @PATHD_OBJECT@ does not match the size or write protection of its map",
+	  "The path reports a smaller LUN than another path of the map, or it is write-protected "
+	  "and another path is not. pathd sends no I/O on it. Correct the LUN's settings on that "
+	  "portal. pathd uses the path again after the next path check or `pathctl rescan`." },
 	{ EVENT_MAP_NOT_MADE, NULL, NULL, "map-not-made",
 	  "fe35f12bec80430996560b216af56630",
 	  "Map @PATHD_OBJECT@ is not as it should be in the kernel",

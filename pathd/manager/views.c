@@ -29,7 +29,7 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 	const struct map *map;
 
 	list_for_each(map, &manager->maps, node) {
-		out->paths_usable += map->in_service;
+		out->paths_usable += map_in_service(map);
 		out->maps++;
 		out->maps_ok += map->state == MANAGER_MAP_OK && !map_is_removed(map);
 		out->maps_no_path += map_has_no_path(map);

@@ -35,6 +35,16 @@ static void touch_maps(const struct nexus *nexus)
 			map_touch(map);
 }
 
+/* These maps may keep the attributes of the kernel's table until all sessions are known. */
+static void touch_inherited_maps(struct manager *manager)
+{
+	struct map *map;
+
+	list_for_each(map, &manager->maps, node)
+		if (map->inherited && !map->published)
+			map_touch(map);
+}
+
 void nexus_absence_end(struct nexus *nexus)
 {
 	if (list_empty(&nexus->absent))
@@ -57,6 +67,8 @@ void nexus_follow_absence(struct nexus *nexus)
 		break;
 	case MANAGER_SESSION_UP:
 		nexus->lost_us = 0;
+		if (!nexus->known)
+			touch_inherited_maps(nexus->manager);
 		nexus->known = true;
 		nexus_absence_end(nexus);
 		break;

@@ -61,7 +61,7 @@ static void join(struct map *map, struct path *path)
 	map->hidden = map->detaching;
 	map_remember_target(map, path->nexus);
 	read_setting(path);
-	map_follow_capacity(map);
+	map_attributes_on_join(path);
 	map_touch(map);
 }
 

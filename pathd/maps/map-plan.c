@@ -172,7 +172,7 @@ static bool is_usable(const struct path *path)
 {
 	if (port_switch_is_automatic(path->map) && !dsm_path_carries_io(&path->dsm))
 		return false;
-	return dsm_path_in_service(&path->dsm) && !path->dsm.not_owner &&
+	return path_in_service(path) && !path->dsm.not_owner &&
 	       path->nexus->number == path->dsm.nexus &&
 	       (path_knows_size(path) || !dsm_path_carries_io(&path->dsm)) &&
 	       (!path->map->reservation || path->registered);
@@ -192,6 +192,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 			.path_id = path->id,
 			.session_id = path->nexus->id,
 			.usable = usable,
+			.mismatched = path->attributes.mismatch != PATH_MISMATCH_NONE,
 			.nexus = usable ? path->dsm.nexus : 0,
 			.admission = path->admission,
 			.doubts = usable ? path->doubts : 0,
@@ -216,6 +217,10 @@ static bool awaits_proof(const struct map *map)
 			return false;
 		found |= path->dsm.state == DSM_PATH_PROBING &&
 			 path->dsm.reason == DSM_PATH_REASON_IDENTITY_CHECK;
+		/* A port that has just become active may still have the attributes of standby. */
+		found |= dsm_path_carries_io(&path->dsm) && dsm_path_probe_pending(&path->dsm) &&
+			 path->attributes.mismatch != PATH_MISMATCH_NONE &&
+			 path->attributes.source != PATH_PROBED_ACTIVE;
 	}
 	return found;
 }

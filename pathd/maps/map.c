@@ -84,6 +84,12 @@ size_t map_usable(const struct map *map, const struct path *but)
 	return usable;
 }
 
+size_t map_in_service(const struct map *map)
+{
+	/* ->mismatched is updated later than ->in_service, at the end of the loop iteration. */
+	return map->in_service - MIN_OF(map->in_service, map->mismatched);
+}
+
 void map_show(struct map *map)
 {
 	if (map->detaching)
@@ -262,6 +268,8 @@ void map_remove_path(struct path *path)
 	reservation_forget_path(path);
 	list_remove(&path->in_map);
 	path->map = NULL;
+	path->attributes.mismatch = PATH_MISMATCH_NONE;
+	refusal_end(&path->refusal);
 	map->path_count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);
 	map->kept = false;
@@ -285,65 +293,6 @@ void map_ask_again(struct map *map)
 		};
 
 		path_event(path, &hint);
-	}
-}
-
-void map_refresh_unit(struct map *map, const struct dsm_unit *unit)
-{
-	struct dsm_unit before = map->unit;
-
-	map->unit.product = unit->product;
-	map->unit.limits = unit->limits;
-	map->unit.read_only = unit->read_only;
-	if (dsm_unit_compare(&before, &map->unit) & (DSM_UNIT_READ_ONLY | DSM_UNIT_LIMITS))
-		map_touch(map);
-}
-
-/*
- * The size all paths agree on: the smallest of those in service. A unit that grew is served
- * bigger when every path has seen it; one that shrank at once.
- */
-void map_follow_capacity(struct map *map)
-{
-	const uint64_t before = map->unit.geometry.capacity_blocks;
-	uint64_t smallest = UINT64_MAX;
-	struct path *path;
-	bool differ = false;
-
-	list_for_each(path, &map->paths, in_map) {
-		const uint64_t blocks = path->dsm.unit.geometry.capacity_blocks;
-
-		if (!path->dsm.has_unit || !path->dsm.verified || blocks == 0)
-			continue;
-		if (before == 0)
-			map->unit.geometry = path->dsm.unit.geometry;
-		differ |= smallest != UINT64_MAX && smallest != blocks;
-		smallest = MIN_OF(smallest, blocks);
-	}
-	if (smallest == UINT64_MAX || (smallest == before && !differ))
-		return;
-	if (before == 0) {
-		map->unit.geometry.capacity_blocks = smallest;
-		map_touch(map);
-	} else if (smallest != before) {
-		char text[120];
-
-		map->unit.geometry.capacity_blocks = smallest;
-		snprintf(text, sizeof(text), "resized from %llu to %llu blocks of %u bytes",
-			 (unsigned long long)before, (unsigned long long)smallest,
-			 map->unit.geometry.block_bytes);
-		map_note(map, text);
-		events_emit(map->manager->events,
-			    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map",
-						     map->record->stored.name, NULL, NULL },
-			    "%s", text);
-		map_touch(map);
-		map_place_again(map->manager);
-	}
-	if (differ && !map->capacity_asked) {
-		map->capacity_asked = true;
-		map_ask_again(map);
-		map->capacity_asked = false;
 	}
 }
 
@@ -469,6 +418,7 @@ void map_reconcile(struct map *map, bool may_open)
 		map_retire(map);
 		return;
 	}
+	map_update_attributes(map);
 	tell_others(map);
 	reservation_follow(map);
 	map_choose_policy(map);

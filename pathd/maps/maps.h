@@ -222,6 +222,12 @@ static inline bool path_knows_size(const struct path *path)
 	return path->dsm.unit.geometry.capacity_blocks != 0;
 }
 
+/** Like dsm_path_in_service(), but false for a mismatched path. */
+static inline bool path_in_service(const struct path *path)
+{
+	return dsm_path_in_service(&path->dsm) && path->attributes.mismatch == PATH_MISMATCH_NONE;
+}
+
 /** Verified and let in by the map's reservation, in an active port group: takes reads and writes. */
 bool path_carries_io(const struct path *path);
 
@@ -354,7 +360,6 @@ struct map *maps_next_touched(struct manager *manager);
  * changes of state.
  */
 void map_reconcile(struct map *map, bool may_open);
-void map_follow_capacity(struct map *map);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
 /** One of its paths; NULL: it has no such path. */
 struct path *map_path(const struct map *map, uint32_t path_id);
@@ -371,8 +376,22 @@ size_t map_disowned(const struct map *map);
 void map_read_config(struct map *map);
 /** What config_map says about paths. */
 void path_config_from(const struct config_map *config, struct dsm_path_config *out);
-/** Another look at the unit through one path: limits, product, write protection. */
-void map_refresh_unit(struct map *map, const struct dsm_unit *unit);
+/** Counts the paths for which path_in_service() is true, in constant time. */
+size_t map_in_service(const struct map *map);
+
+/* map-attributes.c */
+/** Recomputes the map's size, write protection and limits, and which of its paths are mismatched. */
+void map_update_attributes(struct map *map);
+/** Call when @path has joined its map. */
+void map_attributes_on_join(struct path *path);
+/**
+ * Call after each successful probe of a path that is in a map.
+ * @changed: its size or write protection differs from the previous probe
+ * @was_verified: the previous probe was on the same connection, and through an active port
+ */
+void map_attributes_on_probe(struct path *path, bool changed, bool was_verified);
+/** Probes a mismatched path after each path check: targets need not send a unit attention. */
+void map_attributes_on_check(struct path *path);
 
 /* map-commands.c */
 /** No path is left, and no user as far as is known. The map may be freed. */

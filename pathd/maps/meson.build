@@ -14,6 +14,7 @@ maps_lib = static_library(
     'known.c',
     'left-out.c',
     'lun-form.c',
+    'map-attributes.c',
     'map-commands.c',
     'map-complaints.c',
     'map-device.c',

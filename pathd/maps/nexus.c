@@ -275,7 +275,7 @@ void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])
 	size_t usable = 0;
 
 	list_for_each(path, &nexus->paths, node)
-		usable += dsm_path_in_service(&path->dsm);
+		usable += path_in_service(path);
 	snprintf(text, NEXUS_SUMMARY_SIZE, "session %u, %zu path%s, %zu usable", nexus->id, count,
 		 count == 1 ? "" : "s", usable);
 }

@@ -135,6 +135,27 @@ struct path_setting {
 	uint32_t weight;
 };
 
+/** How far the size, write protection and limits in a path's probe result can be trusted. */
+enum path_probe_source {
+	PATH_PROBED_INACTIVE, /* not probed, or through a port that was not active: may be incomplete */
+	PATH_PROBED_ACTIVE,
+	PATH_PROBE_OUTDATED, /* the LUN has changed while the path was down */
+};
+
+/** Why a path cannot handle the I/O of its map. */
+enum path_mismatch {
+	PATH_MISMATCH_NONE,
+	PATH_MISMATCH_SIZE,      /* it is smaller than the map */
+	PATH_MISMATCH_READ_ONLY, /* it is write-protected, and the map is not */
+};
+
+/** State of map-attributes.c. */
+struct path_attributes {
+	enum path_probe_source source;
+	enum path_mismatch mismatch;
+	bool restores_size; /* the map took a smaller size without this path, which can overrule it */
+};
+
 struct path {
 	struct list node;   /* in nexus->paths */
 	struct hash_node by_lun;
@@ -152,6 +173,7 @@ struct path {
 	uint64_t lun;
 	struct dsm_path dsm;
 	struct path_setting setting;
+	struct path_attributes attributes;
 	sd_event_source *timer;
 	struct task *probe; /* runs; or NULL */
 	struct task *check;
@@ -253,7 +275,7 @@ struct map {
 	bool let_go;   /* the path that left it last was logged out, */
 	bool taken_away; /* or its unit by the target */
 	bool renamed;  /* name or alias differ from what the plane knows */
-	bool capacity_asked; /* the paths are being asked for their size */
+	bool inherited; /* its first size and write protection came from an existing kernel table */
 	bool allow_weak_id;
 	const struct config_map *config; /* for its kind of unit; or ->own_config */
 	struct config_map own_config;    /* that, with the timers that a file gives this map */
@@ -262,6 +284,7 @@ struct map {
 	struct list paths;
 	size_t path_count;
 	size_t in_service; /* of these; see dsm_path_in_service() */
+	size_t mismatched; /* paths in service that handle no I/O; see map-attributes.c */
 	size_t absent_count; /* paths that it ought to have beside these; see absent.c */
 	struct map_table *published; /* NULL: the plane does not know the map */
 	const struct policy_ops *policy;

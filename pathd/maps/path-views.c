@@ -137,7 +137,7 @@ static struct json_object *describe_path(const struct path *path)
 	put_device(out, path);
 	put_word(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason == DSM_PATH_REASON_NONE ? "" : dsm_path_reason_text(reason));
-	put_flag(out, "usable", path->map && dsm_path_in_service(&path->dsm));
+	put_flag(out, "usable", path->map && path_in_service(path));
 	put_flag(out, "in_use", path->in_use);
 	put_choice(out, path);
 	put_number(out, "failures", path->failures);

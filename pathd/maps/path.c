@@ -66,6 +66,7 @@ enum policy_access path_access(const struct path *path)
 bool path_carries_io(const struct path *path)
 {
 	return dsm_path_carries_io(&path->dsm) && path_knows_size(path) &&
+	       path->attributes.mismatch == PATH_MISMATCH_NONE &&
 	       (!path->map || !path->map->reservation || path->registered);
 }
 
@@ -94,6 +95,8 @@ static enum manager_path_state state_of(enum dsm_path_state state, bool in_use)
 
 enum manager_path_state path_state(const struct path *path)
 {
+	if (dsm_path_carries_io(&path->dsm) && path->attributes.mismatch != PATH_MISMATCH_NONE)
+		return MANAGER_PATH_FAILED;
 	if (dsm_path_carries_io(&path->dsm) && !path_carries_io(path))
 		return MANAGER_PATH_GATED;
 	return state_of(path->dsm.state, path->in_use);
@@ -181,14 +184,14 @@ static bool perform(struct path *path, uint32_t todo, enum dsm_path_state before
 		log_change(path, before);
 	if (todo & (DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE))
 		path->admission++;
-	if (todo & (DSM_PATH_DO_WITHDRAW | DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE))
+	/* Every change of state can change which paths determine the map's attributes. */
+	if (todo & (DSM_PATH_DO_WITHDRAW | DSM_PATH_DO_ADMIT | DSM_PATH_DO_UPDATE |
+		    DSM_PATH_DO_RESIZE | DSM_PATH_DO_LOG))
 		map_touch(path->map);
 	if (todo & DSM_PATH_DO_PROBE)
 		task_probe(path);
 	if (todo & DSM_PATH_DO_CHECK)
 		task_check(path);
-	if ((todo & DSM_PATH_DO_RESIZE) && path->map)
-		map_follow_capacity(path->map);
 	if ((todo & DSM_PATH_DO_PG_REFRESH) && path->map)
 		task_port_groups(path->map);
 	if (todo & DSM_PATH_DO_SCAN)
@@ -343,7 +346,9 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 		   const struct fault *fault)
 {
 	struct nexus *nexus = path->nexus;
-	const bool knew_size = path_knows_size(path);
+	const uint64_t old_blocks = path->dsm.unit.geometry.capacity_blocks;
+	const bool was_read_only = path->dsm.unit.read_only;
+	const bool was_verified = path->dsm.verified && path->attributes.source == PATH_PROBED_ACTIVE;
 	struct dsm_path_event event = { .nexus = number };
 
 	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV)) {
@@ -364,6 +369,10 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 		path_note(path, fault->text);
 		return;
 	}
+	if (!path->dsm.probe_out) /* otherwise the result was discarded, and the probe repeated */
+		path->attributes.source = dsm_alua_state_active(unit->port.state)
+						  ? PATH_PROBED_ACTIVE
+						  : PATH_PROBED_INACTIVE;
 	left_out_remove(nexus, path->lun);
 	list_remove(&path->probed);
 	list_append(&path->nexus->manager->probed_paths, &path->probed);
@@ -376,15 +385,13 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 		path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 		return;
 	}
-	if (!path->map) {
+	if (!path->map)
 		map_place_path(path);
-	} else {
-		map_refresh_unit(path->map, unit);
-		if (!knew_size && path_knows_size(path)) {
-			map_follow_capacity(path->map);
-			map_touch(path->map);
-		}
-	}
+	else
+		map_attributes_on_probe(path,
+					path->dsm.unit.geometry.capacity_blocks != old_blocks ||
+						path->dsm.unit.read_only != was_read_only,
+					was_verified);
 	if ((events & DSM_EVENT_LUNS) && nexus->scanned) {
 		task_scan(nexus);
 		doubt_ask_again(nexus);
@@ -415,9 +422,12 @@ void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *ru
 
 	if (gives_doubt(path, rule, other_unit))
 		manager->setup.plane_ops->session_doubt(manager->plane, path->nexus->id);
+	if (!path_event(path, &event))
+		return;
 	/* Who keeps the size from us may have left. */
-	if (path_event(path, &event) && dsm_path_carries_io(&path->dsm) && !path_knows_size(path))
+	if (dsm_path_carries_io(&path->dsm) && !path_knows_size(path))
 		path_event(path, &ask);
+	map_attributes_on_check(path);
 }
 
 bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule, bool failed)

@@ -119,7 +119,7 @@ static void count_place(const struct unit_attach *attach, const struct store_uni
 	if (!path->map || unit_place_has_another(place, path))
 		return;
 	out->map = path->map;
-	if (!dsm_path_in_service(&path->dsm) || !has_said_who(attach, path))
+	if (!path_in_service(path) || !has_said_who(attach, path))
 		return;
 	out->paths++;
 	unit_record_learn(path);

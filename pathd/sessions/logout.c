@@ -84,7 +84,7 @@ static bool loses_last_path(const struct map *map, const struct manager_which *w
 	size_t lost = 0;
 
 	list_for_each(path, &map->paths, in_map)
-		if (dsm_path_in_service(&path->dsm)) {
+		if (path_in_service(path)) {
 			if (is_leaving(path->nexus, which))
 				lost++;
 			else if (!is_left_out(path))

@@ -198,7 +198,7 @@ static bool is_missed(const struct session *session)
 	const struct path *path;
 
 	list_for_each(path, &session->nexus.paths, node)
-		if (path->map && path->map->in_service == 0)
+		if (path->map && map_in_service(path->map) == 0)
 			return true;
 	return false;
 }

@@ -70,6 +70,18 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 			visit(owner, map->kernel.found_name, dm_map_identity(map->uuid));
 }
 
+bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
+			 bool *read_only)
+{
+	const struct dm_map *map = dm_map_found(maps, identity);
+
+	if (!map || !map->kernel.table)
+		return false;
+	*size_sectors = map->kernel.table->size_sectors;
+	*read_only = map->kernel.table->read_only;
+	return true;
+}
+
 /* ---- open and close ---- */
 
 static struct dm_maps *new_maps(struct sd_event *event, const char *prefix,

@@ -240,21 +240,55 @@ static void check_weak_rule(void **state)
 	assert_false(dsm_claim_unit(rules, 1, &unit.product, "iscsi").allow_weak_id);
 }
 
+static void combined_limits_are_safe_on_both_paths(void **state)
+{
+	const struct dsm_limits large = {
+		.max_transfer_blocks = 8192, .optimal_transfer_blocks = 4096,
+		.unmap = true, .max_unmap_blocks = UINT32_MAX, .max_unmap_descriptors = 1,
+		.unmap_write_same = true, .unmap_reads_zero = true, .fua = true,
+	};
+	const struct dsm_limits small = {
+		.max_transfer_blocks = 256,
+		.unmap = true, .max_unmap_blocks = 1024, .max_unmap_descriptors = 8,
+		.max_write_same_blocks = 512, .write_cache = true,
+	};
+
+	for (int order = 0; order < 2; order++) {
+		struct dsm_limits limits = order ? large : small;
+
+		dsm_limits_combine(&limits, order ? &small : &large);
+		assert_true(limits.write_cache && limits.unmap);
+		assert_false(limits.fua || limits.unmap_write_same || limits.unmap_reads_zero);
+		assert_int_equal(limits.max_transfer_blocks, 256);
+		assert_int_equal(limits.optimal_transfer_blocks, 256);
+		assert_int_equal(limits.max_unmap_blocks, 1024);
+		assert_int_equal(limits.max_unmap_descriptors, 1);
+		assert_int_equal(limits.max_write_same_blocks, 512);
+
+		/* A path that reports nothing has no transfer limit, no UNMAP and no WRITE SAME. */
+		dsm_limits_combine(&limits, &(struct dsm_limits){ 0 });
+		assert_int_equal(limits.max_transfer_blocks, 256);
+		assert_false(limits.unmap);
+		assert_int_equal(limits.max_write_same_blocks, 0);
+	}
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[4 + ARRAY_SIZE(rows) + ARRAY_SIZE(neighbours)] = {
+	struct CMUnitTest tests[5 + ARRAY_SIZE(rows) + ARRAY_SIZE(neighbours)] = {
 		cmocka_unit_test(check_changes),
 		cmocka_unit_test(check_join),
 		cmocka_unit_test(check_weak),
 		cmocka_unit_test(check_weak_rule),
+		cmocka_unit_test(combined_limits_are_safe_on_both_paths),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		tests[4 + i] = (struct CMUnitTest){ .name = rows[i].name,
+		tests[5 + i] = (struct CMUnitTest){ .name = rows[i].name,
 						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
 	for (size_t i = 0; i < ARRAY_SIZE(neighbours); i++)
-		tests[4 + ARRAY_SIZE(rows) + i] =
+		tests[5 + ARRAY_SIZE(rows) + i] =
 			(struct CMUnitTest){ .name = neighbours[i].name,
 					     .test_func = check_neighbour,
 					     .initial_state = (void *)&neighbours[i] };

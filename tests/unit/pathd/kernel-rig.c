@@ -502,6 +502,12 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 	visit(owner, "mpatha", "somebody");
 }
 
+bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
+			 bool *read_only)
+{
+	return false;
+}
+
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 {
 	return "somebody";

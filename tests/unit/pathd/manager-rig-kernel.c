@@ -363,6 +363,21 @@ static bool map_found(struct plane *plane, const char *identity, char name[PLANE
 	return name[0] != '\0';
 }
 
+static bool map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
+			    bool *read_only)
+{
+	const struct rig_map *map;
+
+	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++) {
+		if (!was_left(map) || strcmp(map->identity, identity) != 0)
+			continue;
+		*size_bytes = map->blocks * 512;
+		*read_only = map->unit.read_only;
+		return true;
+	}
+	return false;
+}
+
 /* Sessions that are taken over have the numbers that they had. */
 static void unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX])
@@ -473,5 +488,6 @@ void rig_make_kernel_plane(struct rig *rig)
 	rig->ops.map_expect = map_expect;
 	rig->ops.unit_expect = unit_expect;
 	rig->ops.map_found = map_found;
+	rig->ops.map_found_table = map_found_table;
 	rig->ops.unit_map = unit_map;
 }

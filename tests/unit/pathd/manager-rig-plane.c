@@ -70,14 +70,21 @@ static bool is_shown(const struct rig *rig, const struct rig_session *session)
 	return !rig->shown_to || strcmp(rig->shown_to, session->names.initiator_name) == 0;
 }
 
-static size_t report_luns(const struct rig *rig, bool shown, uint8_t *data)
+static bool is_hidden(const struct rig_view *view, uint64_t number)
+{
+	return number < 32 && (view->hidden_luns >> number & 1);
+}
+
+static size_t report_luns(const struct rig *rig, const struct rig_view *view, bool shown,
+			  uint8_t *data)
 {
 	size_t count = 0;
 
 	for (uint64_t lun = 1000; lun < 1000 + rig->empty_luns; lun++)
 		put_be64(data + 8 + 8 * count++, lun << 48);
 	for (uint64_t lun = 0; lun < RIG_LUNS; lun++)
-		if ((rig->units[lun].present && shown) || (lun == 0 && rig->lists_lun_0))
+		if ((rig->units[lun].present && shown && !is_hidden(view, lun)) ||
+		    (lun == 0 && rig->lists_lun_0))
 			put_be64(data + 8 + 8 * count++, lun << 48);
 	put_be32(data, (uint32_t)(8 * count));
 	return 8 + 8 * count;
@@ -156,17 +163,23 @@ static size_t inquiry(const struct rig *rig, const struct rig_unit *unit,
 	return rig->alua ? add_port(data, 24, command->session_id) : 24;
 }
 
-static size_t capacity(const struct rig_unit *unit, uint8_t *data)
+static size_t capacity(const struct rig_unit *unit, const struct rig_view *view, uint8_t *data)
 {
-	put_be64(data, unit->blocks - 1);
+	put_be64(data, (view->blocks ? view->blocks : unit->blocks) - 1);
 	put_be32(data + 8, 512);
 	return 32;
 }
 
-static size_t mode_sense(uint8_t *data)
+static size_t mode_sense(const struct rig_view *view, uint8_t *data)
 {
 	data[0] = 3;
-	return 4;
+	data[2] = (view->write_protected ? 0x80 : 0) | (view->fua ? 0x10 : 0);
+	if (!view->write_through)
+		return 4;
+	data[0] = 23;
+	data[4] = 0x08; /* the Caching mode page, with WCE clear */
+	data[5] = 18;
+	return 24;
 }
 
 /* A kernel makes a disk of a unit for the first command to it. False: it was not to. */
@@ -188,9 +201,12 @@ static void run_command(struct rig *rig, struct plane_command *command,
 {
 	struct rig_session *session = &rig->sessions[command->session_id];
 	struct rig_unit *unit = is_shown(rig, session) ? unit_at(rig, command->lun) : NULL;
+	const struct rig_view *view = &rig->views[command->session_id];
 	uint8_t data[8192] = { 0 };
 	size_t length = 0;
 
+	if (is_hidden(view, command->lun >> 48))
+		unit = NULL;
 	if (unit && (rig->other_unit & 1U << command->session_id))
 		unit = &rig->units[RIG_LUNS - 1];
 	rig->commands++;
@@ -206,7 +222,7 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		return;
 	}
 	if (command->cdb[0] == SCSI_REPORT_LUNS) {
-		length = report_luns(rig, is_shown(rig, session), data);
+		length = report_luns(rig, view, is_shown(rig, session), data);
 		session->attention_due &= !rig->lists_end_attentions;
 		rig->lists++;
 	} else if (session->deaf || (unit && unit->timed_out)) {
@@ -214,6 +230,10 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		return;
 	} else if (!unit) {
 		sense(result, 5, 0x25, 0);
+		return;
+	} else if (unit->busy_commands > 0) {
+		unit->busy_commands--;
+		result->status = SCSI_BUSY;
 		return;
 	} else if (session->attention_due && unit->attention_asc != 0 &&
 		   command->cdb[0] != SCSI_INQUIRY) {
@@ -241,10 +261,10 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		rig->alua_states[command->session_id] = 0; /* optimized */
 		rig->switches++;
 	} else if (command->cdb[0] == SCSI_SERVICE_ACTION_IN_16) {
-		length = capacity(unit, data);
+		length = capacity(unit, view, data);
 	} else if (command->cdb[0] == SCSI_MODE_SENSE_6 ||
 		   command->cdb[0] == SCSI_MODE_SENSE_10) {
-		length = mode_sense(data);
+		length = mode_sense(view, data);
 	} else if (command->cdb[0] == SCSI_READ_16) {
 		rig->reads += !command->ordered;
 		if (rig->foreign & 1U << command->session_id) {
@@ -485,6 +505,8 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 	snprintf(map->policy, sizeof(map->policy), "%s", config->policy->name);
 	map->no_path_timeout_ms = config->no_path_timeout_ms;
 	map->blocks = config->unit.capacity_blocks;
+	map->unit = config->unit;
+	map->mismatched_count = 0;
 	map->blocked = config->blocked;
 	map->no_path = config->no_path;
 	map->publications++;
@@ -496,6 +518,8 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 		/* The gate of plane.h. */
 		assert_int_equal(path->usable, path->nexus != 0);
 		assert_int_not_equal(path->group, POLICY_GROUP_NONE);
+		assert_false(path->usable && path->mismatched);
+		map->mismatched_count += path->mismatched;
 		if (path->usable)
 			map->paths[map->path_count++] = *path;
 		else

@@ -71,8 +71,18 @@ struct rig_unit {
 	const char *product; /* of 16 characters; NULL: RIG DISK */
 	uint8_t attention_asc, attention_ascq; /* next command of each session gets it; 0: none */
 	unsigned int busy_pages; /* so many VPD pages are refused: its queue is full */
+	unsigned int busy_commands; /* this many commands complete with BUSY */
 	bool timed_out;   /* the time of each command is over at once */
 	unsigned int ignored; /* commands that it was silent about */
+};
+
+/** How the LUNs appear on one session, if that differs from struct rig_unit. */
+struct rig_view {
+	uint64_t blocks; /* 0: as the LUN has */
+	bool write_protected;
+	bool write_through; /* WCE=0 */
+	bool fua;
+	uint32_t hidden_luns; /* a bit for each of the first 32 LUNs that is not presented */
 };
 
 struct rig_session {
@@ -158,6 +168,8 @@ struct rig_map {
 	char policy[32];
 	uint32_t no_path_timeout_ms;
 	uint64_t blocks;
+	struct plane_unit unit;
+	size_t mismatched_count;
 	bool blocked;
 	enum plane_no_path no_path;
 	unsigned int publications;
@@ -189,6 +201,7 @@ struct rig {
 	const char *spelling;        /* of its name, which must come back so; NULL: RIG_TARGET */
 	struct rig_unit units[RIG_LUNS];
 	struct rig_session sessions[RIG_SESSIONS];
+	struct rig_view views[RIG_SESSIONS]; /* by session id; kept over a restart */
 	struct rig_map maps[RIG_LUNS * 2];
 	unsigned int stats_read; /* of sessions and maps */
 	const struct plane_config *plane;

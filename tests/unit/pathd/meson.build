@@ -146,6 +146,7 @@ manager_rig = static_library(
 foreach name : [
   'manager',
   'manager-absent',
+  'manager-attributes',
   'manager-crash',
   'manager-doubts',
   'manager-ipsec',

@@ -52,6 +52,8 @@ static const struct row rows[] = {
 	{ "grown everywhere", { GOOD(1, 200), GOOD(2, 200), GOOD(3, 200) }, 200, 100, 200, "AAA" },
 	{ "grown where it is usable: the others are left out until they follow",
 	  { GOOD(1, 200), GOOD(2, 200), { true, false, 3, 100, true } }, 200, 100, 200, "AA-" },
+	{ "a disk without a size does not delay growth",
+	  { GOOD(1, 200), { true, true, 2, 0, false } }, 200, 100, 200, "A--" },
 	{ "grown, but nothing is usable", { { true, false, 1, 200, true } }, 200, 100, 100, "F--" },
 	{ "shrinking: who has shrunk keeps its place",
 	  { GOOD(1, 50), GOOD(2, 100), GOOD(3, 100) }, 50, 100, 100, "AAA" },
@@ -152,6 +154,24 @@ static void a_size_is_asked_once(void **state)
 	assert_false(kernel_path_ask_size(&path, 400, 6));
 }
 
+static void a_mismatched_path_is_left_out_and_rescanned_on_return(void **state)
+{
+	struct kernel_path path;
+	struct kernel_table table;
+
+	fill(&path, 0, &(struct known){ false, true, 1, 100, true });
+	path.path.mismatched = true;
+	kernel_table_make(&path, 1, 100, 100, &table);
+	assert_int_equal(table.path_count, 0);
+	assert_false(kernel_path_became_writable(&path, false));
+	path.path.mismatched = false;
+	path.path.usable = true;
+	assert_true(kernel_path_became_writable(&path, false));
+	assert_false(kernel_path_became_writable(&path, false));
+	assert_false(kernel_path_became_writable(&path, true));
+	assert_true(kernel_path_became_writable(&path, false));
+}
+
 static void add_rows(struct CMUnitTest *tests, const struct row *from, size_t count,
 		     CMUnitTestFunction run)
 {
@@ -164,11 +184,13 @@ static void add_rows(struct CMUnitTest *tests, const struct row *from, size_t co
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(guarded_rows) + 1] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(guarded_rows) + 2] = { 0 };
 
 	tests[0] = (struct CMUnitTest)cmocka_unit_test(a_size_is_asked_once);
-	add_rows(tests + 1, rows, ARRAY_SIZE(rows), check_row);
-	add_rows(tests + 1 + ARRAY_SIZE(rows), guarded_rows, ARRAY_SIZE(guarded_rows),
+	tests[1] = (struct CMUnitTest)cmocka_unit_test(
+		a_mismatched_path_is_left_out_and_rescanned_on_return);
+	add_rows(tests + 2, rows, ARRAY_SIZE(rows), check_row);
+	add_rows(tests + 2 + ARRAY_SIZE(rows), guarded_rows, ARRAY_SIZE(guarded_rows),
 		 check_guarded_row);
 	return cmocka_run_group_tests_name("kernel table", tests, NULL, NULL);
 }

@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Derives the size, write protection and limits of a map from all of its paths. Paths can disagree,
+ * for example when two gateways export one volume and one of them has an old configuration.
+ * A path that is smaller than the map, or write-protected while the map is writable, is mismatched:
+ * it stays a member of the map, but handles no I/O.
+ */
+#include <inttypes.h>
+
+#include "base/array.h"
+#include "maps.h"
+
+static uint64_t blocks_of(const struct path *path)
+{
+	return path->dsm.unit.geometry.capacity_blocks;
+}
+
+/* The path handles I/O, or would as a last resort, unless it is mismatched. */
+static bool is_active(const struct path *path)
+{
+	const struct dsm_path *dsm = &path->dsm;
+
+	return (dsm->state == DSM_PATH_USABLE || dsm->state == DSM_PATH_MARGINAL) &&
+	       !dsm->not_owner && dsm_alua_state_active(dsm->unit.port.state) &&
+	       path->nexus->wanted && path_knows_size(path);
+}
+
+/* Only these paths can change the size or the write protection of the map. */
+static bool is_authoritative(const struct path *path)
+{
+	return is_active(path) && path->attributes.source == PATH_PROBED_ACTIVE;
+}
+
+/*
+ * Authoritative paths, and those that were until they failed. A short outage of the only good path
+ * must not shrink the map or make it read-only.
+ */
+static bool is_counted(const struct path *path)
+{
+	return path->attributes.source == PATH_PROBED_ACTIVE && path->nexus->wanted &&
+	       !path->dsm.admin_failed && path_access(path) != POLICY_ACCESS_STANDBY &&
+	       path_knows_size(path);
+}
+
+/* The same for sessions that have not come up since pathd took over the map from the kernel. */
+static bool awaits_sessions(const struct map *map)
+{
+	return map->inherited && !map->published && map_record_is_awaited(map->manager, map->record);
+}
+
+static enum path_mismatch find_mismatch(const struct map *map, const struct path *path)
+{
+	if (path_knows_size(path) && blocks_of(path) < map->unit.geometry.capacity_blocks)
+		return PATH_MISMATCH_SIZE;
+	if (path->dsm.unit.read_only && !map->unit.read_only)
+		return PATH_MISMATCH_READ_ONLY;
+	return PATH_MISMATCH_NONE;
+}
+
+/* A change of the whole LUN is seen on one path first. The other paths may be about to report it. */
+static bool awaits_probes(const struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (is_counted(path) && find_mismatch(map, path) == PATH_MISMATCH_NONE &&
+		    dsm_path_probe_pending(&path->dsm))
+			return true;
+	return false;
+}
+
+static void request_probe(struct path *path)
+{
+	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_IDENTITY_HINT,
+						   .nexus = path->nexus->number });
+}
+
+/* ---- size and write protection ---- */
+
+/* The map shrinks when no path has its size, and grows when all usable paths have grown. */
+static uint64_t choose_size(const struct map *map)
+{
+	const uint64_t present = map->unit.geometry.capacity_blocks;
+	uint64_t largest = 0, restored = 0, common = UINT64_MAX;
+	bool has_full_size = awaits_sessions(map);
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		const uint64_t blocks = blocks_of(path);
+
+		if (!is_counted(path))
+			continue;
+		has_full_size |= blocks >= present;
+		if (blocks >= present && (path->dsm.verified || path->dsm.probe_out))
+			common = MIN_OF(common, blocks);
+		if (!is_authoritative(path))
+			continue;
+		largest = MAX_OF(largest, blocks);
+		if (path->attributes.restores_size)
+			restored = MAX_OF(restored, blocks);
+	}
+	if (largest == 0)
+		return present;
+	if (!has_full_size)
+		return largest;
+	if (restored > present && (!map->published || !awaits_probes(map)))
+		return restored;
+	return largest > present ? MIN_OF(common, largest) : present;
+}
+
+static void resize(struct map *map, uint64_t blocks)
+{
+	struct dsm_geometry *geometry = &map->unit.geometry;
+	struct path *path;
+	char text[120];
+
+	if (blocks < geometry->capacity_blocks)
+		list_for_each(path, &map->paths, in_map)
+			path->attributes.restores_size = blocks_of(path) > blocks;
+	snprintf(text, sizeof(text), "resized from %" PRIu64 " to %" PRIu64 " blocks of %u bytes",
+		 geometry->capacity_blocks, blocks, geometry->block_bytes);
+	geometry->capacity_blocks = blocks;
+	map_note(map, text);
+	events_emit(map->manager->events,
+		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", map->record->stored.name,
+					     NULL, NULL },
+		    "%s", text);
+	map_place_again(map->manager);
+}
+
+static bool choose_read_only(const struct map *map)
+{
+	bool read_only = map->unit.read_only;
+	bool failed_writable = awaits_sessions(map) && !read_only;
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (!is_counted(path) || find_mismatch(map, path) == PATH_MISMATCH_SIZE)
+			continue;
+		if (!is_authoritative(path))
+			failed_writable |= !path->dsm.unit.read_only;
+		else if (path->dsm.unit.read_only)
+			read_only = true;
+		else
+			return false;
+	}
+	return failed_writable ? map->unit.read_only : read_only;
+}
+
+/* ---- limits ---- */
+
+static void combine_limits(struct map *map)
+{
+	struct dsm_limits *limits = &map->unit.limits;
+	const struct path *path;
+	bool first = true;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (!is_counted(path) || path->attributes.mismatch != PATH_MISMATCH_NONE)
+			continue;
+		if (first)
+			*limits = path->dsm.unit.limits;
+		dsm_limits_combine(limits, &path->dsm.unit.limits);
+		first = false;
+	}
+	/* A port that has just become active handles writes while it is probed again. */
+	list_for_each(path, &map->paths, in_map) {
+		if (!is_active(path) || is_authoritative(path))
+			continue;
+		limits->write_cache |= path->dsm.unit.limits.write_cache;
+		limits->fua &= path->dsm.unit.limits.fua;
+	}
+}
+
+/* ---- mismatched paths ---- */
+
+static void report_mismatch(struct path *path)
+{
+	static const char hint[] =
+		"correct the LUN's settings on that portal; if the whole LUN has changed and its other "
+		"portals are down, log out of those";
+	const struct map *map = path->map;
+	const char *map_name = map->record->stored.name;
+	const bool reported = path->refusal != NULL;
+	char why[FAULT_TEXT_MAX];
+	char name[32];
+
+	if (path->attributes.mismatch == PATH_MISMATCH_SIZE)
+		snprintf(why, sizeof(why),
+			 "not used: it reports %" PRIu64 " blocks, but map %s has %" PRIu64,
+			 blocks_of(path), map_name, map->unit.geometry.capacity_blocks);
+	else
+		snprintf(why, sizeof(why), "not used: it is write-protected, but map %s is writable",
+			 map_name);
+	path_name(path, name);
+	refusal_keep(map->manager, &path->refusal, "path", name, why, hint);
+	if (reported)
+		return;
+	path_note(path, why);
+	events_tell_path(map->manager->events, EVENT_PATH_MISMATCH,
+			 &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
+			 map_name, "%s; %s", why, hint);
+}
+
+static void update_mismatches(struct map *map)
+{
+	const bool undecided = awaits_probes(map);
+	struct path *path;
+
+	map->mismatched = 0;
+	list_for_each(path, &map->paths, in_map) {
+		const enum path_mismatch mismatch = find_mismatch(map, path);
+
+		if (mismatch == PATH_MISMATCH_NONE && path->attributes.mismatch != mismatch) {
+			path->admission++;
+			path_note(path, "matches the size and write protection of its map again");
+		}
+		path->attributes.mismatch = mismatch;
+		map->mismatched += mismatch != PATH_MISMATCH_NONE && dsm_path_in_service(&path->dsm);
+		if (mismatch == PATH_MISMATCH_NONE || !is_authoritative(path))
+			refusal_end(&path->refusal);
+		else if (!undecided)
+			report_mismatch(path);
+	}
+}
+
+void map_update_attributes(struct map *map)
+{
+	const uint64_t blocks = choose_size(map);
+	struct path *path;
+
+	if (blocks != map->unit.geometry.capacity_blocks)
+		resize(map, blocks);
+	map->unit.read_only = choose_read_only(map);
+	update_mismatches(map);
+	combine_limits(map);
+	list_for_each(path, &map->paths, in_map) {
+		if (is_authoritative(path) && blocks_of(path) <= blocks)
+			path->attributes.restores_size = false;
+		if (is_active(path) && !is_authoritative(path) && !dsm_path_probe_pending(&path->dsm))
+			request_probe(path);
+	}
+}
+
+/* ---- probe results ---- */
+
+static void probe_other_paths(struct map *map, const struct path *changed)
+{
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path != changed)
+			request_probe(path);
+}
+
+/*
+ * A change on a connection that stayed up is newer than anything that the failed paths reported.
+ * Otherwise a LUN that is write-protected while one portal is down could not be read.
+ */
+static void outdate_failed_paths(struct map *map)
+{
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (is_authoritative(path) && find_mismatch(map, path) == PATH_MISMATCH_NONE)
+			return;
+	list_for_each(path, &map->paths, in_map)
+		if (!is_active(path) && !path->dsm.probe_out)
+			path->attributes.source = PATH_PROBE_OUTDATED;
+}
+
+static bool differs_from_map(const struct path *path)
+{
+	const struct dsm_unit *unit = &path->map->unit;
+
+	return blocks_of(path) != unit->geometry.capacity_blocks ||
+	       path->dsm.unit.read_only != unit->read_only;
+}
+
+/* The kernel's table records what the paths agreed on before pathd restarted. */
+static void inherit_attributes(struct map *map)
+{
+	const struct manager *manager = map->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	struct dsm_geometry *geometry = &map->unit.geometry;
+	uint64_t size_bytes;
+	bool read_only;
+
+	if (geometry->capacity_blocks == 0 || !ops->map_found_table ||
+	    !ops->map_found_table(manager->plane, map->record->stored.wwid, &size_bytes, &read_only))
+		return;
+	map->inherited = true;
+	map->unit.read_only &= read_only;
+	geometry->capacity_blocks = MAX_OF(geometry->capacity_blocks, size_bytes / geometry->block_bytes);
+}
+
+void map_attributes_on_join(struct path *path)
+{
+	struct map *map = path->map;
+
+	if (map->unit.geometry.capacity_blocks == 0)
+		map->unit.geometry = path->dsm.unit.geometry;
+	if (!map->published && !map->inherited)
+		inherit_attributes(map);
+	path->attributes.restores_size = blocks_of(path) > map->unit.geometry.capacity_blocks;
+	if (is_authoritative(path) && differs_from_map(path))
+		probe_other_paths(map, path);
+}
+
+void map_attributes_on_probe(struct path *path, bool changed, bool was_verified)
+{
+	struct map *map = path->map;
+
+	map->unit.product = path->dsm.unit.product;
+	if (map->unit.geometry.capacity_blocks == 0)
+		map->unit.geometry = path->dsm.unit.geometry;
+	map_touch(map);
+	if (!changed || !is_authoritative(path) || !differs_from_map(path))
+		return;
+	if (was_verified && find_mismatch(map, path) != PATH_MISMATCH_NONE &&
+	    path->attributes.mismatch == PATH_MISMATCH_NONE)
+		outdate_failed_paths(map);
+	probe_other_paths(map, path);
+}
+
+void map_attributes_on_check(struct path *path)
+{
+	if (path->attributes.mismatch != PATH_MISMATCH_NONE && is_active(path))
+		request_probe(path);
+}
