@@ -23,6 +23,7 @@ static const char again_hint[] = "it is asked again in a moment";
 struct mark {
 	struct path *path;
 	uint32_t map_id;
+	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
 	struct task *task;
 	struct dsm_mark machine; /* ended: the path waits for the next attempt, or for its next login */
 };
@@ -53,8 +54,9 @@ static void refuse(struct mark *mark, const struct fault *fault)
 	const uint64_t now_ms = manager_now_ms(mark->task->manager);
 	const bool known = fault->code == -EXDEV || fault->code == -EOPNOTSUPP;
 	const bool busy = fault->code == -EBUSY;
+	const char *hint = mark->duplicate_lun ? duplicate_lun_hint : mark_hint;
 
-	map_refuse_path(mark->path, fault->text, known || busy ? mark_hint : again_hint);
+	map_refuse_path(mark->path, fault->text, known || busy ? hint : again_hint);
 	if (!known)
 		task_sleep_until(mark->task, now_ms + (busy ? LATER_MS : SOON_MS));
 }
@@ -71,6 +73,8 @@ static void conclude(struct mark *mark, struct fault *fault)
 	}
 	map->marked = NULL;
 	if (fault->code == 0) {
+		if (mark->duplicate_lun)
+			path->same_lu_map_id = map->id;
 		map_remember_target(map, path->nexus);
 		mark_end(path);
 	} else {
@@ -186,7 +190,11 @@ static struct mark *mark_new(struct map *map, struct path *path)
 	mark->task->owner = mark;
 	mark->path = path;
 	mark->map_id = map->id;
+	mark->duplicate_lun = !list_empty(&path->skipped);
 	read_config(map, path, &config);
+	/* This node's key proves nothing here: a clone on the same target may list the same port. */
+	if (mark->duplicate_lun)
+		config.key = 0;
 	dsm_mark_init(&mark->machine, &config);
 	return mark;
 }

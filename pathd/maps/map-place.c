@@ -60,6 +60,7 @@ static void join(struct map *map, struct path *path)
 	map->manager->placed++;
 	map->hidden = map->detaching;
 	map_remember_target(map, path->nexus);
+	map_store_luns(map);
 	read_setting(path);
 	map_attributes_on_join(path);
 	map_touch(map);
@@ -70,6 +71,7 @@ static void join(struct map *map, struct path *path)
 static void stop_waiting(struct path *path)
 {
 	unit_index_remove(&path->nexus->manager->waiting_by_unit, &path->waiting);
+	list_remove(&path->skipped);
 }
 
 /* No trouble, and nothing to tell: most hosts have such disks. */
@@ -222,6 +224,9 @@ static void find_map(struct path *path, struct finding *out)
 		case DSM_JOIN_REFUSED:
 			if (out->map && !is_nearer(map, out->map, path->nexus))
 				break;
+			/* map-attributes.c decides which size is right. */
+			if (fault.code == -EFBIG && map_knows_lun(map, path))
+				fault = (struct fault){ 0 };
 			if (fault.code == 0)
 				map_record_admits(map->record, map, map->config, path, &fault);
 			out->map = map;
@@ -334,6 +339,16 @@ static void release(struct path *path, const char *why)
 		manager->setup.plane_ops->unit_release(manager->plane, path->nexus->id, path->lun);
 }
 
+static bool accepts_lun(struct path *path, const struct finding *found)
+{
+	const enum lun_choice choice =
+		map_choose_lun(found->map, found->map ? found->map->config : config_of(path), path);
+
+	if (choice == LUN_VERIFY)
+		mark_begin(found->map, path);
+	return choice == LUN_USE;
+}
+
 void map_place_path(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
@@ -362,6 +377,9 @@ void map_place_path(struct path *path)
 		leave(path, not_claimed);
 	} else if (verdict == CONFIG_LEAVES) {
 		release(path, not_claimed);
+	} else if ((found.fault.code == 0 || found.fault.code == -EFBIG) &&
+		   !accepts_lun(path, &found)) {
+		return;
 	} else if (found.fault.code < 0) {
 		const bool first = !path->unplaced;
 
@@ -389,6 +407,14 @@ static void leave_map(struct path *path)
 	path->dsm.config = &path->nexus->manager->path_config;
 	path->in_use = false;
 	path->group = POLICY_GROUP_NONE;
+}
+
+void map_evict_path(struct path *path)
+{
+	leave_map(path);
+	map_refuse_path(path, "another LUN of this target has the same WWID; this one may be a clone",
+			duplicate_lun_hint);
+	list_append(&path->nexus->skipped, &path->skipped);
 }
 
 void map_doubt_path(struct path *path)

@@ -277,6 +277,12 @@ int map_records_load(struct manager *manager, const struct store_image *image,
 		if (record && !add_target(record, &image->map_targets[i]))
 			return fault_set(fault, -ENOMEM, "no memory for the stored targets of maps");
 	}
+	for (size_t i = 0; i < image->map_lun_count; i++) {
+		struct map_record *record = map_record_find(manager, image->map_luns[i].wwid);
+
+		if (record && !map_record_add_lun(record, &image->map_luns[i]))
+			return fault_set(fault, -ENOMEM, "cannot load the LUNs of maps: out of memory");
+	}
 	for (size_t i = 0; i < image->binding_count; i++) {
 		struct map_record *record = map_record_find(manager, image->bindings[i].wwid);
 
@@ -303,6 +309,7 @@ void map_record_free(struct map_record *record)
 	list_remove(&record->node);
 	free(record->paths);
 	free(record->targets);
+	free(record->luns);
 	free(record->fences);
 	free(record);
 }

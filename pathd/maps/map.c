@@ -418,6 +418,7 @@ void map_reconcile(struct map *map, bool may_open)
 		map_retire(map);
 		return;
 	}
+	map_store_luns(map);
 	map_update_attributes(map);
 	tell_others(map);
 	reservation_follow(map);

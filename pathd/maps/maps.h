@@ -278,6 +278,33 @@ void map_place_again(struct manager *manager);
 void map_place_waiting(const struct map *map);
 /** In no map, and why; @hint: static, what can be done. */
 void map_refuse_path(struct path *path, const char *why, const char *hint);
+/** Removes a path from its map, and lets map_choose_lun() decide on it again. */
+void map_evict_path(struct path *path);
+
+/* map-lun.c */
+enum lun_choice {
+	LUN_USE,
+	LUN_SKIP,   /* it is a duplicate and was reported, or other LUNs must be probed first */
+	LUN_VERIFY, /* it is a duplicate that may join if mark_begin() finds the same logical unit */
+};
+extern const char duplicate_lun_hint[];
+/**
+ * Decides whether the LUN number of @path may be used for its map. @map: NULL if there is none yet.
+ * Unless the result is LUN_USE, the path is added to its nexus's list of skipped paths.
+ */
+enum lun_choice map_choose_lun(struct map *map, const struct config_map *config, struct path *path);
+/** Stores the LUN numbers that the map's paths use, if they have changed. */
+void map_store_luns(struct map *map);
+/** Returns whether the target and LUN of @path show that it leads to the map's logical unit. */
+bool map_knows_lun(const struct map *map, const struct path *path);
+/** Returns whether a skipped path waits for @member, a path in a map, to report its WWID again. */
+bool map_has_unconfirmed_duplicate(const struct path *member);
+/** Adds an entry in memory only. Returns NULL if out of memory. */
+struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun);
+/** Places the skipped paths again. Call when a probe or scan has finished. */
+void nexus_place_skipped(struct nexus *nexus);
+/** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
+void nexus_clear_duplicates(struct nexus *nexus);
 
 /* map-mark.c */
 /**

@@ -19,6 +19,7 @@ maps_lib = static_library(
     'map-complaints.c',
     'map-device.c',
     'map-forget.c',
+    'map-lun.c',
     'map-mark.c',
     'map-place.c',
     'map-plan.c',

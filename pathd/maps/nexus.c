@@ -77,6 +77,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	list_init(&nexus->waiting);
 	list_init(&nexus->checks.waiting);
 	list_init(&nexus->rechecks.waiting);
+	list_init(&nexus->skipped);
 	list_init(&nexus->settled);
 	list_init(&nexus->left_out.units);
 	hash_init(&nexus->paths_by_lun);
@@ -284,10 +285,12 @@ void nexus_settle(struct nexus *nexus)
 {
 	char text[NEXUS_SUMMARY_SIZE];
 
+	nexus_place_skipped(nexus);
 	if (nexus->number == 0 || nexus->scan || !nexus->scanned ||
 	    nexus->probes_running > 0 || nexus->left_out.looks > 0 || !list_empty(&nexus->waiting))
 		return;
 	nexus_summarize(nexus, text);
+	nexus_clear_duplicates(nexus);
 	units_follow_disks(nexus);
 	units_end_left_over(nexus);
 	if (nexus->state == MANAGER_SESSION_PROBING) {

@@ -95,6 +95,7 @@ struct nexus {
 	struct list paths;
 	struct hash paths_by_lun;
 	struct list waiting; /* paths that wait for a place among the probes */
+	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */
 	struct list settled; /* in manager->settled_nexuses: all its units are known, news of this turn */
 	unsigned int probes_running;
 	struct check_line checks;
@@ -161,6 +162,7 @@ struct path {
 	struct hash_node by_lun;
 	struct list in_line; /* in nexus->waiting; by itself when it does not wait */
 	struct list in_map; /* in map->paths; by itself when map is NULL */
+	struct list skipped; /* in nexus->skipped, or unlinked */
 	struct list probed; /* in manager->probed_paths: news of this turn */
 	struct nexus *nexus;
 	struct map *map; /* NULL: not yet probed, not claimed or refused */
@@ -168,6 +170,8 @@ struct path {
 	uint32_t admission; /* see struct plane_path */
 	uint64_t doubts;    /* likewise */
 	uint64_t inquiries; /* of the manager's, up to this one its unit has answered who it is */
+	uint64_t duplicate_inquiry; /* manager->inquiries when it first looked like a duplicate LUN, or 0 */
+	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
 	bool registered;    /* its map's reservation lets it carry I/O; false in maps without one */
 	uint32_t reserved_nexus; /* that its map's reservation knows; 0: none */
 	uint64_t lun;
@@ -215,6 +219,8 @@ struct map_record {
 	size_t path_count;
 	struct store_map_target *targets; /* that have shown the unit; owned */
 	size_t target_count;
+	struct store_map_lun *luns; /* at most one for each target; owned */
+	size_t lun_count;
 	struct map *map; /* that uses it now; or NULL */
 	const struct wish *wish; /* what a file says of it; of the configuration; or NULL */
 	bool rewished; /* a reload has changed that, and nobody was told */

@@ -277,6 +277,7 @@ struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 	path->since_us = wall_clock_us();
 	list_init(&path->in_map);
 	list_init(&path->in_line);
+	list_init(&path->skipped);
 	list_init(&path->probed);
 	list_append(&nexus->paths, &path->node);
 	hash_put(&nexus->paths_by_lun, &path->by_lun, hash_number(lun));
@@ -299,6 +300,7 @@ void path_free(struct path *path)
 	sd_event_source_disable_unref(path->timer);
 	hash_remove(&path->nexus->paths_by_lun, &path->by_lun);
 	list_remove(&path->in_line);
+	list_remove(&path->skipped);
 	list_remove(&path->probed);
 	list_remove(&path->node);
 	free(path);
@@ -428,6 +430,8 @@ void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *ru
 	if (dsm_path_carries_io(&path->dsm) && !path_knows_size(path))
 		path_event(path, &ask);
 	map_attributes_on_check(path);
+	if (path->map && !rule && !other_unit && map_has_unconfirmed_duplicate(path))
+		nexus_place_skipped(path->nexus);
 }
 
 bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule, bool failed)

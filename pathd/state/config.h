@@ -150,6 +150,7 @@ struct config_map {
 	uint32_t retry_interval_ms;    /* likewise */
 	bool allow_weak_id; /* units known by vendor, product and serial number only may be mapped */
 	enum config_join join;
+	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
 	bool allow_second_user; /* of the unit, beside the map */
 	char name_prefix[32]; /* map names: prefix and a number; "": the WWID is the name */
 	bool read_only;

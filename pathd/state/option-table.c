@@ -288,6 +288,8 @@ const struct option option_table[] = {
 	{ "map", "join", WORD(map.join, joins), "authenticated",
 	  "which targets may show a map's unit: those that authenticate as its others do, only when it is "
 	  "proven to be the same, or any", LIVE },
+	{ "map", "allow-duplicate-luns", BOOL(map.allow_duplicate_luns), "no",
+	  "treat LUNs of one session that report the same WWID as one logical unit", LIVE },
 	{ "map", "allow-second-user", BOOL(map.allow_second_user), "no",
 	  "make maps of units, too, that somebody uses by a disk as it is", KERNEL },
 	{ "map", "name-prefix", OPTION_TEXT, FIELD(map.name_prefix), 0, 0, NULL, NULL, "mpath",

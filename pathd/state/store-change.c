@@ -237,6 +237,8 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 				      change->path.wwid, fault);
 	case STORE_PUT_MAP_TARGET:
 		return store_table_put(database, &store_map_targets, &change->map_target, fault);
+	case STORE_PUT_MAP_LUN:
+		return store_table_put(database, &store_map_luns, &change->map_lun, fault);
 	case STORE_PUT_BINDING:
 		return store_table_put(database, &store_bindings, &change->binding, fault);
 	case STORE_REMOVE_BINDING:

@@ -123,6 +123,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_maps, (void **)&out->maps, &out->map_count },
 		{ &store_paths, (void **)&out->paths, &out->path_count },
 		{ &store_map_targets, (void **)&out->map_targets, &out->map_target_count },
+		{ &store_map_luns, (void **)&out->map_luns, &out->map_lun_count },
 		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
 		{ &store_units, (void **)&out->units, &out->unit_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
@@ -152,6 +153,7 @@ void store_image_free(struct store_image *image)
 	free(image->maps);
 	free(image->paths);
 	free(image->map_targets);
+	free(image->map_luns);
 	free(image->bindings);
 	free(image->units);
 	free(image->chap_memory);

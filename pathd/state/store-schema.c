@@ -204,6 +204,11 @@ static const char session_numbers[] =
 	"CREATE TABLE IF NOT EXISTS session_numbers (target_name TEXT NOT NULL, slot INTEGER NOT NULL, "
 	"	number INTEGER NOT NULL, PRIMARY KEY (target_name, slot));";
 
+static const char map_luns[] =
+	"CREATE TABLE IF NOT EXISTS map_luns (wwid TEXT NOT NULL REFERENCES maps ON DELETE CASCADE, "
+	"	target_name TEXT NOT NULL, lun BLOB NOT NULL, duplicated INTEGER NOT NULL, "
+	"	PRIMARY KEY (wwid, target_name));";
+
 static const char bindings[] =
 	"CREATE TABLE IF NOT EXISTS bindings ("
 	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE);";
@@ -254,6 +259,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    add_column(database, "node", "file_secret", "BLOB", fault) < 0 ||
 	    add_column(database, "open_nexuses", "portal_group", group_column, fault) < 0 ||
 	    sql_execute(database, target_portals, fault) < 0 ||
+	    sql_execute(database, map_luns, fault) < 0 ||
 	    sql_execute(database, bindings, fault) < 0 ||
 	    sql_execute(database, session_numbers, fault) < 0 ||
 	    sql_execute(database, isns_servers, fault) < 0 ||

@@ -180,6 +180,17 @@ const struct store_table store_map_targets = {
 	},
 };
 
+const struct store_table store_map_luns = {
+	"map_luns", sizeof(struct store_map_lun), STORE_UPDATE, false,
+	{
+		KEY_TEXT("wwid", store_map_lun, wwid),
+		KEY_TEXT("target_name", store_map_lun, target_name),
+		OF(STORE_KEY, "lun", store_map_lun, lun),
+		FLAG("duplicated", store_map_lun, duplicated),
+		END,
+	},
+};
+
 const struct store_table store_bindings = {
 	"bindings", sizeof(struct store_binding), STORE_LEAVE, false,
 	{

@@ -54,6 +54,7 @@ extern const struct store_table store_open_nexuses;
 extern const struct store_table store_maps;
 extern const struct store_table store_paths;
 extern const struct store_table store_map_targets;
+extern const struct store_table store_map_luns;
 extern const struct store_table store_bindings;
 extern const struct store_table store_units;
 extern const struct store_table store_chap_memory;

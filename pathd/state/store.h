@@ -172,6 +172,14 @@ struct store_map_target {
 	enum store_auth auth;              /* how its session authenticated */
 };
 
+/** The LUN at which a target presents a map's logical unit. Key: both texts. */
+struct store_map_lun {
+	char wwid[STORE_WWID_SIZE];
+	char target_name[ISCSI_NAME_SIZE];
+	uint64_t lun;    /* the 8 bytes of REPORT LUNS */
+	bool duplicated; /* the target also presents another LUN with this WWID */
+};
+
 /** A map that services need. Key: wwid. */
 struct store_binding {
 	char wwid[STORE_WWID_SIZE];
@@ -331,6 +339,8 @@ struct store_image {
 	size_t path_count;
 	struct store_map_target *map_targets;
 	size_t map_target_count;
+	struct store_map_lun *map_luns;
+	size_t map_lun_count;
 	struct store_binding *bindings;
 	size_t binding_count;
 	struct store_unit *units;
@@ -379,6 +389,7 @@ enum store_change_kind {
 	STORE_PUT_PATH,            /* -ENOENT if there is no such map */
 	STORE_REMOVE_PATHS,        /* all of .path.wwid */
 	STORE_PUT_MAP_TARGET,      /* -ENOENT as above */
+	STORE_PUT_MAP_LUN,         /* -ENOENT as above */
 	STORE_PUT_BINDING,         /* -ENOENT as above */
 	STORE_REMOVE_BINDING,
 	STORE_PUT_UNIT,
@@ -407,6 +418,7 @@ struct store_change {
 		struct store_map map;
 		struct store_path path;
 		struct store_map_target map_target;
+		struct store_map_lun map_lun;
 		struct store_binding binding;
 		struct store_unit unit;
 		struct store_chap_memory chap_memory;

@@ -67,3 +67,11 @@ protect 1 0
 protect 2 0
 check "unprotected: the map is writable" wait_until 30 is_read_only 0
 expect_two_paths unprotected
+
+lio_lun 1 1 clone
+lio_lun 2 1 clone
+check "clone: rescan" ctl rescan "$iqn"
+check "clone: both of its paths are reported" wait_until 30 has_problems 2
+equals "clone: the table has the paths of the original" "$(path_states "$map")" "A A"
+check "clone: the map is writable" write_end
+check "clone: it received no writes" cmp -n $((32 << 20)) "$(cat "$work/clone.loop")" /dev/zero

@@ -104,7 +104,7 @@ static void run_command(struct rig_reserve *reserve, const struct sent *sent,
 			struct plane_result *result)
 {
 	struct plane_command *command = sent->command;
-	const unsigned int lun = (unsigned int)(command->lun >> 48);
+	const unsigned int lun = reserve->one_logical_unit ? 0 : (unsigned int)(command->lun >> 48);
 	const struct sim_command order = {
 		.cdb = command->cdb,
 		.data_out = command->data_out ? command->data : NULL,

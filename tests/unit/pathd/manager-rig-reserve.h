@@ -26,6 +26,7 @@ struct rig_reserve {
 		uint32_t confirmed; /* nexus on which our key was there when keys were read */
 	} nexuses[RIG_LUNS][RIG_SESSIONS];
 	char initiator[ISCSI_NAME_SIZE];
+	bool one_logical_unit; /* all LUNs share the reservations of LUN 0 */
 	bool hold;             /* PERSISTENT RESERVE OUT waits until rig_reserve_go_on() */
 	unsigned int held;     /* of these commands are waiting */
 	unsigned int passes;   /* so many go on nevertheless */

@@ -149,6 +149,7 @@ foreach name : [
   'manager-attributes',
   'manager-crash',
   'manager-doubts',
+  'manager-duplicates',
   'manager-ipsec',
   'manager-kernel',
   'manager-known',

@@ -124,6 +124,22 @@ static void a_write_protected_path_is_kept_out_until_it_is_writable(void **state
 	assert_healthy(rig);
 }
 
+static void the_first_path_does_not_decide(void **state)
+{
+	struct rig *rig = *state;
+
+	log_in_twice(rig);
+	rig->views[2] = (struct rig_view){ .blocks = SMALL, .write_protected = true };
+	take_down(rig, 1);
+	memset(rig->maps, 0, sizeof(rig->maps)); /* the kernel has no table after a reboot */
+	rig_restart(rig);
+	RUN_UNTIL(rig, published_paths(rig) == 1);
+	assert_int_equal(unit_of(rig)->capacity_blocks, SMALL);
+	bring_up(rig, 1);
+	RUN_UNTIL(rig, unit_of(rig)->capacity_blocks == FULL);
+	assert_only_path_2_is_out(rig);
+}
+
 static void check_outage_of_the_good_path(struct rig *rig, struct rig_view bad)
 {
 	log_in_twice(rig);
@@ -319,6 +335,7 @@ int main(void)
 		BOTH_PLANES(fua_is_used_only_if_all_paths_support_it),
 		BOTH_PLANES(a_path_that_returns_smaller_is_kept_out_until_it_grows),
 		BOTH_PLANES(a_write_protected_path_is_kept_out_until_it_is_writable),
+		BOTH_PLANES(the_first_path_does_not_decide),
 		BOTH_PLANES(an_outage_of_the_full_size_path_does_not_shrink_the_map),
 		BOTH_PLANES(an_outage_of_the_writable_path_does_not_make_the_map_read_only),
 		BOTH_PLANES(disabling_the_full_size_path_lets_the_map_shrink),

@@ -170,6 +170,32 @@ static void a_protected_unit_needs_no_mark(void **state)
 	assert_int_equal(reserve->changes, 3); /* two keys and the reservation */
 }
 
+static void a_second_lun_of_the_same_logical_unit_joins(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	reserve->one_logical_unit = true;
+	rig->units[1] = rig->units[0];
+	log_in(rig, ALPHA, 0, &persistent);
+	rig_run(rig, both_are_in);
+	assert_int_equal(reserve->changes, 2);
+	assert_int_equal(keys(), 0);
+	assert_int_equal(refusals_of(rig).count, 0);
+}
+
+static void a_second_lun_that_is_a_clone_fails_verification(void **state)
+{
+	struct rig *rig = reserve->rig;
+
+	rig->units[1] = rig->units[0];
+	log_in(rig, ALPHA, 0, &persistent);
+	rig_run(rig, one_is_refused);
+	assert_string_equal(refusals_of(rig).object, "path 1:1");
+	assert_int_equal(reserve->changes, 2);
+	assert_int_equal(reserve->units[1].registration_count, 0);
+	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
+}
+
 #define MARKS_ROW(function) cmocka_unit_test_setup_teardown(function, set_up_marks, tear_down_marks)
 
 int main(void)
@@ -182,6 +208,8 @@ int main(void)
 		MARKS_ROW(a_mark_survives_no_lost_connection),
 		MARKS_ROW(a_new_target_is_asked_again),
 		MARKS_ROW(a_protected_unit_needs_no_mark),
+		MARKS_ROW(a_second_lun_of_the_same_logical_unit_joins),
+		MARKS_ROW(a_second_lun_that_is_a_clone_fails_verification),
 	};
 
 	return cmocka_run_group_tests_name("manager marks", tests, NULL, NULL);

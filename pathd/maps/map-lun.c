@@ -1,0 +1,364 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Chooses the LUN number that a map uses on each target. A clone or snapshot can report the WWID of
+ * its original, and a map of both would split the writes between them.
+ *
+ * A map uses the stored LUN number, or else the lowest. A different number is accepted if it is the
+ * only one with that WWID on its session: arrays renumber LUNs, and some use different numbers on
+ * different portals. Once a session has presented two LUNs with the WWID, a different number may be
+ * the clone, and only the stored one is accepted.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "maps.h"
+#include "pathd/scsi-cdb.h"
+
+const char duplicate_lun_hint[] =
+	"give the clone its own WWID or unmap it; if both LUNs are one logical unit, set "
+	"allow-duplicate-luns = yes in [map] of pathd.conf";
+
+static const char missing_lun_hint[] =
+	"restore the original LUN; if it was renumbered, set allow-duplicate-luns = yes in [map] of "
+	"pathd.conf; to use a clone instead, run `pathctl map forget` and `pathctl rescan`";
+
+/* ---- stored LUN numbers ---- */
+
+static struct store_map_lun *find_stored(const struct map_record *record, const struct nexus *nexus)
+{
+	for (size_t i = 0; record && i < record->lun_count; i++)
+		if (strcmp(record->luns[i].target_name, nexus->target) == 0)
+			return &record->luns[i];
+	return NULL;
+}
+
+struct store_map_lun *map_record_add_lun(struct map_record *record, const struct store_map_lun *lun)
+{
+	struct store_map_lun *grown = reallocarray(record->luns, record->lun_count + 1, sizeof(*grown));
+
+	if (!grown)
+		return NULL;
+	record->luns = grown;
+	grown[record->lun_count] = *lun;
+	return &grown[record->lun_count++];
+}
+
+static void save(struct manager *manager, const struct store_map_lun *stored)
+{
+	const struct store_change put = { .kind = STORE_PUT_MAP_LUN, .map_lun = *stored };
+
+	manager_store(manager, &put, 1, NULL, NULL, NULL);
+}
+
+static void store_first_lun(struct map_record *record, const struct path *path)
+{
+	struct store_map_lun lun = { .lun = path->lun };
+
+	/* Some ports of other transports have no name that survives a reboot. */
+	if (nexus_storage(path->nexus) != path->nexus->target)
+		return;
+	memcpy(lun.wwid, record->stored.wwid, sizeof(lun.wwid));
+	snprintf(lun.target_name, sizeof(lun.target_name), "%s", path->nexus->target);
+	if (map_record_add_lun(record, &lun))
+		save(path->nexus->manager, &lun);
+}
+
+static bool is_in_use(const struct map *map, const struct nexus *nexus, uint64_t lun)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->lun == lun && path->dsm.verified &&
+		    strcmp(path->nexus->target, nexus->target) == 0)
+			return true;
+	return false;
+}
+
+void map_store_luns(struct map *map)
+{
+	const struct path *path;
+
+	list_for_each(path, &map->paths, in_map) {
+		struct store_map_lun *stored = find_stored(map->record, path->nexus);
+
+		if (!stored) {
+			store_first_lun(map->record, path);
+		} else if (stored->lun != path->lun && path->dsm.verified &&
+			   !is_in_use(map, path->nexus, stored->lun)) {
+			stored->lun = path->lun;
+			save(map->manager, stored);
+		}
+	}
+}
+
+bool map_knows_lun(const struct map *map, const struct path *path)
+{
+	const struct store_map_lun *stored = find_stored(map->record, path->nexus);
+
+	if (is_in_use(map, path->nexus, path->lun))
+		return true;
+	/* A locally assigned WWID may have been reused for another volume. */
+	return stored && stored->lun == path->lun && map->unit.identity.worldwide &&
+	       map->path_count > 0;
+}
+
+/* ---- choosing ---- */
+
+static bool is_same_wwid(const struct path *a, const struct path *b)
+{
+	return dsm_identity_compare(&a->dsm.unit.identity, &b->dsm.unit.identity, true, NULL) ==
+	       DSM_IDENTITY_SAME;
+}
+
+static bool is_being_probed(const struct path *path)
+{
+	return path->probe || !list_empty(&path->in_line);
+}
+
+/* Returns the lowest LUN of the session whose first probe has not finished, or UINT64_MAX. */
+static uint64_t lowest_unprobed(const struct nexus *nexus)
+{
+	uint64_t lowest = UINT64_MAX;
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node)
+		if (!path->dsm.has_unit && is_being_probed(path) && path->lun < lowest)
+			lowest = path->lun;
+	return lowest;
+}
+
+/* Returns whether the path's disk is in a dm-multipath map that existed before pathd started. */
+static bool is_in_kernel_map(const struct path *path)
+{
+	const struct manager *manager = path->nexus->manager;
+	char wwid[PLANE_NAME_MAX] = "";
+
+	if (manager->setup.plane_ops->unit_map)
+		manager->setup.plane_ops->unit_map(manager->plane, path->nexus->id, path->lun, wwid);
+	return wwid[0] != '\0';
+}
+
+/* Another LUN of the session may turn out to have the same WWID, and take precedence. */
+static bool must_wait(const struct path *path)
+{
+	const uint64_t unprobed = lowest_unprobed(path->nexus);
+	const struct path *other;
+
+	if (path->nexus->number == 0 || unprobed < path->lun)
+		return true;
+	if (!map_was_there(path->nexus->manager, path->dsm.unit.identity.wwid) ||
+	    is_in_kernel_map(path))
+		return false;
+	/* The kernel's map may be mounted, so its LUN takes precedence over a lower one. */
+	list_for_each(other, &path->nexus->skipped, skipped)
+		if (is_same_wwid(other, path) && is_in_kernel_map(other))
+			return true;
+	return unprobed != UINT64_MAX;
+}
+
+static struct path *member_on_session(const struct map *map, const struct path *path)
+{
+	struct path *member;
+
+	if (map)
+		list_for_each(member, &map->paths, in_map)
+			if (member->nexus == path->nexus)
+				return member;
+	return NULL;
+}
+
+/* A target that is new to the map probably uses the number of the map's other paths. */
+static bool find_preferred(const struct map *map, const struct store_map_lun *stored, uint64_t *lun)
+{
+	if (stored)
+		*lun = stored->lun;
+	else if (map && map->path_count > 0)
+		*lun = list_first(&map->paths, struct path, in_map)->lun;
+	else
+		return false;
+	return true;
+}
+
+/* The map's LUN on the same session. A stored LUN that could not be probed may still be that. */
+static struct path *find_original(const struct map *map, const struct store_map_lun *stored,
+				  const struct path *path)
+{
+	struct path *other = member_on_session(map, path);
+	uint64_t lun;
+
+	if (other || !find_preferred(map, stored, &lun) || lun == path->lun)
+		return other;
+	other = path_at(path->nexus, lun);
+	if (!other)
+		return NULL;
+	if (other->dsm.has_unit)
+		return is_same_wwid(other, path) ? other : NULL;
+	return stored || is_being_probed(other) ? other : NULL;
+}
+
+/* The target may have moved the LUN without notice, so the original must report its WWID again. */
+static bool confirm_original(struct path *original, struct path *path)
+{
+	if (path->duplicate_inquiry == 0)
+		path->duplicate_inquiry = ++path->nexus->manager->inquiries;
+	if (original->dsm.verified && original->inquiries >= path->duplicate_inquiry)
+		return true;
+	if (!original->left_alone)
+		path_ask(original);
+	return false;
+}
+
+/* A path that has joined with this number is on a session that presents only the clone. */
+static void evict_duplicates(struct map *map, const struct path *duplicate)
+{
+	struct path *path;
+	struct path *after;
+
+	list_for_each_safe(path, after, &map->paths, in_map)
+		if (path->lun == duplicate->lun && path->same_lu_map_id != map->id &&
+		    strcmp(path->nexus->target, duplicate->nexus->target) == 0)
+			map_evict_path(path);
+}
+
+static enum lun_choice refuse(struct map *map, const struct map_record *record, struct path *path,
+			      uint64_t map_lun, const char *hint)
+{
+	char why[FAULT_TEXT_MAX];
+	uint32_t number = 0;
+
+	if (map && map->path_count > 0 && map->config->join == CONFIG_JOIN_PROVEN)
+		return LUN_VERIFY;
+	scsi_lun_number(map_lun, &number);
+	snprintf(why, sizeof(why), "it has the same WWID as LUN %u%s%s on this target, and may be a clone",
+		 number, record ? " of map " : "", record ? record->stored.name : "");
+	map_refuse_path(path, why, hint);
+	return LUN_SKIP;
+}
+
+static enum lun_choice choose(struct map *map, const struct map_record *record, struct path *path)
+{
+	struct store_map_lun *stored = find_stored(record, path->nexus);
+	struct path *original = find_original(map, stored, path);
+	uint64_t preferred;
+	const bool has_preferred = find_preferred(map, stored, &preferred);
+
+	if (has_preferred && preferred == path->lun && !original)
+		return LUN_USE;
+	if (original && is_being_probed(original))
+		return LUN_SKIP;
+	if (original && stored && stored->lun == path->lun && is_in_use(map, path->nexus, path->lun)) {
+		/* The session joined with another number, and now presents the one of the others. */
+		map_evict_path(original);
+		return LUN_USE;
+	}
+	if (original) {
+		if (stored && !stored->duplicated && confirm_original(original, path)) {
+			stored->duplicated = true;
+			save(path->nexus->manager, stored);
+			if (map && stored->lun != path->lun)
+				evict_duplicates(map, path);
+		}
+		return refuse(map, record, path, original->lun, duplicate_lun_hint);
+	}
+	if (stored && !path->nexus->scanned)
+		return LUN_SKIP;
+	if (stored && stored->duplicated)
+		return refuse(map, record, path, stored->lun, missing_lun_hint);
+	return must_wait(path) ? LUN_SKIP : LUN_USE;
+}
+
+enum lun_choice map_choose_lun(struct map *map, const struct config_map *config, struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	enum lun_choice choice;
+
+	if (config->allow_duplicate_luns || (map && path->same_lu_map_id == map->id))
+		return LUN_USE;
+	choice = choose(map, map ? map->record : map_record_for(manager, path), path);
+	if (choice != LUN_USE)
+		list_append(&path->nexus->skipped, &path->skipped);
+	return choice;
+}
+
+/* ---- choosing again ---- */
+
+struct candidate {
+	struct path *path;
+	bool in_kernel_map;
+};
+
+static int compare_candidates(const void *first, const void *second)
+{
+	const struct candidate *a = first;
+	const struct candidate *b = second;
+
+	if (a->in_kernel_map != b->in_kernel_map)
+		return a->in_kernel_map ? -1 : 1;
+	return a->path->lun < b->path->lun ? -1 : a->path->lun > b->path->lun;
+}
+
+void nexus_place_skipped(struct nexus *nexus)
+{
+	cleanup(freep) struct candidate *candidates = NULL;
+	struct path *path;
+	uint64_t unprobed;
+	size_t count = 0;
+
+	if (list_empty(&nexus->skipped) || nexus->number == 0)
+		return;
+	candidates = calloc(nexus->paths_by_lun.count, sizeof(*candidates));
+	if (!candidates) /* the next probe or scan retries */
+		return;
+	unprobed = lowest_unprobed(nexus);
+	list_for_each(path, &nexus->skipped, skipped)
+		if (path->lun < unprobed && path->dsm.verified)
+			candidates[count++] = (struct candidate){ path, is_in_kernel_map(path) };
+	qsort(candidates, count, sizeof(*candidates), compare_candidates);
+	for (size_t i = 0; i < count; i++)
+		map_place_path(candidates[i].path);
+}
+
+bool map_has_unconfirmed_duplicate(const struct path *member)
+{
+	const struct store_map_lun *stored = find_stored(member->map->record, member->nexus);
+	const struct path *path;
+
+	if (!stored || stored->duplicated)
+		return false;
+	list_for_each(path, &member->nexus->skipped, skipped)
+		if (path->duplicate_inquiry != 0 && is_same_wwid(path, member))
+			return true;
+	return false;
+}
+
+static bool may_have_duplicate(const struct path *member)
+{
+	const struct nexus *nexus;
+	const struct path *path;
+
+	list_for_each(nexus, &member->nexus->manager->nexuses, node) {
+		if (strcmp(nexus->target, member->nexus->target) != 0)
+			continue;
+		if (!nexus->listed || lowest_unprobed(nexus) != UINT64_MAX)
+			return true;
+		list_for_each(path, &nexus->skipped, skipped)
+			if (is_same_wwid(path, member))
+				return true;
+	}
+	return false;
+}
+
+void nexus_clear_duplicates(struct nexus *nexus)
+{
+	const struct path *path;
+
+	list_for_each(path, &nexus->paths, node) {
+		struct store_map_lun *stored = path->map ? find_stored(path->map->record, nexus) : NULL;
+
+		if (stored && stored->duplicated && path->dsm.verified && !may_have_duplicate(path)) {
+			stored->duplicated = false;
+			save(nexus->manager, stored);
+		}
+	}
+}
