@@ -5,6 +5,7 @@
 #include <sys/ioctl.h>
 
 #include "ask-unit.h"
+#include "pathd/scsi-sense.h"
 
 #define TIMEOUT_MS 10000
 #define ATTEMPTS 4 /* unit attentions may be queued */
@@ -13,6 +14,7 @@ int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	uint8_t sense[32];
+	struct scsi_sense decoded;
 	struct sg_io_hdr header;
 
 	for (unsigned int attempt = 1;; attempt++) {
@@ -38,10 +40,10 @@ int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault)
 		if (header.status != 0x02)
 			return fault_set(fault, -EIO, "SCSI status 0x%02x, host status 0x%02x",
 					 header.status, header.host_status);
-		/* Fixed format: sense key in byte 2. */
-		if ((sense[2] & 0x0f) == 0x05)
+		scsi_sense_decode(sense, header.sb_len_wr, &decoded);
+		if (decoded.key == SCSI_KEY_ILLEGAL_REQUEST)
 			return fault_set(fault, -EOPNOTSUPP, "the unit does not support this");
-		if ((sense[2] & 0x0f) != 0x06 || attempt == ATTEMPTS)
-			return fault_set(fault, -EIO, "sense key 0x%x", sense[2] & 0x0f);
+		if (decoded.key != SCSI_KEY_UNIT_ATTENTION || attempt == ATTEMPTS)
+			return fault_set(fault, -EIO, "sense key 0x%x", decoded.key);
 	}
 }

@@ -295,6 +295,13 @@ foreach name, deps : {
   )
 endforeach
 
+test(
+  'pr-in',
+  executable('test-pr-in', files('test-pr-in.c'),
+    dependencies : [reservations_dep, cmocka_dep], link_args : '-Wl,--wrap=ioctl'),
+  suite : ['unit', 'tools'],
+)
+
 # Sessions of a kernel that does all it is told.
 test(
   'sessions',
