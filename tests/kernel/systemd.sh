@@ -12,9 +12,10 @@ make_machine() {
 	rm -rf /etc/systemd/system /lib/systemd/system/*.target.wants /lib/systemd/system-generators /etc/fstab /.dockerenv
 	mkdir -p /etc/systemd/system /etc/udev/rules.d /usr/libexec /usr/share/pathd
 	echo 0123456789abcdef0123456789abcdef >/etc/machine-id
-	ln -sf "$build/pathd/pathd" /usr/sbin/
-	ln -sf "$build/tools/pathctl" /usr/bin/
-	ln -sf "$PATHD_SOURCE/tools/shutdown/pathd-shutdown" /usr/libexec/
+	# Copies, because the service cannot see a build below /tmp or /home.
+	install "$build/pathd/pathd" /usr/sbin/
+	install "$build/tools/pathctl" /usr/bin/
+	install "$PATHD_SOURCE/tools/shutdown/pathd-shutdown" /usr/libexec/
 	cp "$build"/pathd{,-early,-shutdown,-volumes}.service /etc/systemd/system/
 	cp "$build/engine.conf" /usr/share/pathd/
 	for name in 11-dm-pathd 56-dm-pathd 59-pathd; do
