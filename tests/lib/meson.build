@@ -9,12 +9,14 @@ foreach line : schedule.stdout().strip().split('\n')
   foreach i : range(4, row.length())
     command += row[i]
   endforeach
+  timeout = 400 + 10 * row[3].to_int()
   test(
     row[0],
     run_one,
     args : [row[0], row[2], command],
     suite : row[1],
     priority : row[3].to_int(), # the longest first
-    timeout : 300 + 10 * row[3].to_int(),
+    timeout : timeout,
+    env : {'PATHD_TEST_TIMEOUT' : timeout.to_string()},
   )
 endforeach

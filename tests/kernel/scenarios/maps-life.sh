@@ -233,7 +233,8 @@ ask "publish 2 second wwid2 $sectors round-robin queue $a/0 $b/0"
 check "two maps" soon states_are second "A A"
 check "of which one" soon states_are disk "A A A A"
 settle
-echo 4000 >/sys/bus/pseudo/drivers/scsi_debug/delay # jiffies: 16 s, for steps that take 1.5
+grep -q "User Mode Linux" /proc/cpuinfo && jiffies_per_s=100 || jiffies_per_s=250
+echo $((16 * jiffies_per_s)) >/sys/bus/pseudo/drivers/scsi_debug/delay # for steps that take 1.5 s
 read_in_background
 nap 0.3
 ask "$base round-robin queue $a/0 $b/0 $c/0"
