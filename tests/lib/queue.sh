@@ -9,8 +9,18 @@ host_jobs=${PATHD_TEST_JOBS:-$(($(nproc) + 1))} # host scenarios spend most of t
 # meson_test BUILD LOG-NAME JOBS ARGUMENT...
 meson_test() {
 	meson test -C "$build/$1" --no-rebuild --logbase "$2" --num-processes "$3" "${@:4}" \
-		>>"$PATHD_TEST_LOGS/meson-$2.log" 2>&1 </dev/null
+		>>"$PATHD_TEST_LOGS/meson-$2.log" 2>&1 </dev/null &
+	echo $! >"$logs/$2.pid"
+	wait $!
+	rm "$logs/$2.pid"
 }
+
+# meson stops its running tests when it receives SIGTERM.
+interrupt() {
+	kill $(jobs -p) $(cat "$logs"/*.pid 2>/dev/null) 2>/dev/null
+	exit 130
+}
+trap interrupt INT TERM
 
 run_queue() { # QUEUE JOBS ROWS
 	local names
