@@ -791,6 +791,18 @@ static void a_map_fenced_in_the_last_moment_does_not_queue(void **state)
 	assert_false(queues());
 }
 
+static void queueing_stops_exactly_at_no_path_timeout(void **state)
+{
+	no_path = PLANE_NO_PATH_TIMEOUT;
+	publish("A");
+	expect("create a; ", "A");
+	publish("F");
+	run(49);
+	assert_true(queues());
+	run(1);
+	assert_false(queues());
+}
+
 /* What the kernel counts for the map above disk 8:1. */
 static bool may_write(const char *inflight, const char *iostats)
 {
@@ -849,6 +861,7 @@ int main(void)
 		TEST(a_path_that_fails_during_a_load_must_be_proven),
 		TEST(a_load_that_hangs_keeps_no_other_map_waiting),
 		TEST(a_unit_that_comes_back_waits_for_the_end_of_its_map),
+		TEST(queueing_stops_exactly_at_no_path_timeout),
 		TEST(a_path_in_the_last_moment_lets_the_map_queue),
 		TEST(a_map_fenced_in_the_last_moment_does_not_queue),
 		cmocka_unit_test(writes_above_a_disk_are_counted),

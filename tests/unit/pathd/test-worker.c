@@ -188,6 +188,7 @@ static void open_shop(void)
 	worker = (struct worker){ .epoll_fd = -1, .memory.buffers.bytes_max = 128 << 20 };
 	worker.memory.staging = malloc(WORKER_STAGING_BYTES);
 	list_init(&worker.fresh);
+	list_init(&worker.delayed);
 	list_init(&worker.dirty_clients);
 	list_init(&worker.starved_clients);
 	list_init(&worker.stranded_clients);
@@ -345,11 +346,57 @@ static void who_has_no_path_leaves_memory_to_others(void **state)
 	mailbox_close(&outbox);
 }
 
+/* ---- no-path timeout, in virtual time ---- */
+
+#define OUTAGE_START_NS (1000 * NS_PER_MS)
+
+/* Checks that I/O of a map without a path is queued for exactly @queued_ms. */
+static void check_queueing_time(enum plane_no_path action, uint32_t timeout_ms, uint32_t queued_ms)
+{
+	const uint64_t end_ns = OUTAGE_START_NS + queued_ms * NS_PER_MS;
+	struct engine_map map;
+	struct mailbox outbox;
+
+	assert_int_equal(mailbox_open(&outbox), 0);
+	open_shop();
+	worker.outbox = &outbox;
+	assert_int_equal(timers_reserve(&worker.timers, 1), 0);
+	open_map(&map);
+	map.no_path.action = action;
+	map.no_path.timeout_ms = timeout_ms;
+	worker.clock.now_ns = OUTAGE_START_NS;
+	map_starve(&worker, &map);
+	if (queued_ms > 0) {
+		/* A later request does not restart the timer. */
+		worker.clock.now_ns = end_ns - 1;
+		map_starve(&worker, &map);
+		timers_run(&worker.timers, end_ns - 1, &worker);
+		assert_false(map.no_path.expired);
+		timers_run(&worker.timers, end_ns, &worker);
+	}
+	assert_true(map.no_path.expired);
+	timers_close(&worker.timers);
+	close_shop();
+	mailbox_close(&outbox);
+}
+
+static void queueing_stops_exactly_at_no_path_timeout(void **state)
+{
+	check_queueing_time(PLANE_NO_PATH_TIMEOUT, 900000, 900000);
+}
+
+static void no_path_fail_ignores_the_timeout(void **state)
+{
+	check_queueing_time(PLANE_NO_PATH_FAIL, 900000, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(who_has_too_many_requests_is_not_woken_by_memory),
 		cmocka_unit_test(who_has_no_path_leaves_memory_to_others),
+		cmocka_unit_test(queueing_stops_exactly_at_no_path_timeout),
+		cmocka_unit_test(no_path_fail_ignores_the_timeout),
 		cmocka_unit_test(what_repeats_itself_is_told_a_few_times),
 		cmocka_unit_test(buffers_that_are_kept_go_before_others_lack_memory),
 		cmocka_unit_test(all_that_is_ready_is_read_before_timers_fire),
