@@ -10,6 +10,7 @@ head_start_ms=300
 [ "$KERNEL" != uml ] || head_start_ms=80
 
 start_cluster
+RANDOM=${PATHD_TEST_SEED:-1}
 
 # The loser's exit status is 3 or 4: fenced before it began, or meanwhile.
 race() { # sets $winner and $loser, or prints what is wrong

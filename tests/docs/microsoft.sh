@@ -96,7 +96,9 @@ equals "each event of iScsiPrt is" "$(grep -oP '^\| iScsiPrt \K[^:]*' "$page" | 
 
 chosen() {
 	if [[ $choice =~ ^[0-9]+$ ]]; then
-		printf '%s\n' "${!scripts[@]}" | shuf -n "$choice"
+		printf '%s\n' "${!scripts[@]}" | sort |
+			awk -v seed="${PATHD_TEST_SEED:-1}" 'BEGIN { srand(seed) } { print rand() "\t" $0 }' |
+			sort -g | head -n "$choice" | cut -f2-
 	else
 		printf '%s\n' "${keys[@]}" | grep -E -- "$choice"
 	fi

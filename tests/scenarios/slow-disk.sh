@@ -55,6 +55,7 @@ end_stamps() { # NAME
 }
 both_up() { [ "$(sessions_up)" = 2 ]; }
 
+RANDOM=${PATHD_TEST_SEED:-1}
 stamp
 for ((cut = 0; cut < cuts; cut++)); do
 	sleep "0.$((RANDOM % 4))"

@@ -7,7 +7,7 @@
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd python3 jq
-seconds=${2:-40} seed=${3:-$RANDOM}
+seconds=${2:-40} seed=${3:-${PATHD_TEST_SEED:-1}}
 echo "# $seconds s, seed $seed"
 tools=$(dirname "$0")
 
@@ -97,8 +97,8 @@ check "$(wc -w <<<"$units") maps with $paths paths" wait_until 20 all_up || exit
 declare -A writers=()
 counts=(0 0 0) # writes, reads, connections
 write_stamps() { # MAP BYTES BLOCKS FIRST
-	local name=$1-$2
-	"$tools/stamps.py" --leaves --size "$2" "$work/run/nbd/$1.sock" "$3" $RANDOM "$4" >"$work/$name.out" 2>"$work/$name.err" &
+	local name=$1-$2 seed=$RANDOM # a background command would draw it in a reseeded subshell
+	"$tools/stamps.py" --leaves --size "$2" "$work/run/nbd/$1.sock" "$3" $seed "$4" >"$work/$name.out" 2>"$work/$name.err" &
 	writers[$name]=$!
 	targets_pids+=($!)
 }
@@ -116,7 +116,8 @@ end_stamps() { # MAP-BYTES: which was told to end
 }
 crowd() { # begin, end
 	if [ "$1" = begin ]; then
-		"$tools/crowd.py" $RANDOM "$work/run/pathd.sock" "$work"/run/nbd/*.sock >>"$work/crowd.out" 2>&1 &
+		local seed=$RANDOM
+		"$tools/crowd.py" $seed "$work/run/pathd.sock" "$work"/run/nbd/*.sock >>"$work/crowd.out" 2>&1 &
 		crowd=$!
 		targets_pids+=($!)
 	else
@@ -250,7 +251,8 @@ round() {
 		write_stamps "$map" 262144 16 16 # more than a target takes without asking for it
 	done
 	crowd begin
-	administrator $RANDOM &
+	local seed=$RANDOM
+	administrator $seed &
 	targets_pids+=($!)
 	administrator=$!
 	for i in {1..30}; do

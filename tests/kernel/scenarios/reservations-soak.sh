@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Two nodes and one unit, for as long as one likes: a writes, while paths are cut, its pathd is killed
 # and its key changes; then b fences it, and no write of a reaches the medium any more until it is let
-# in again. What happens is drawn anew in each run. For half an hour:
+# in again. Arguments: [SECONDS [SEED]]. For half an hour:
 #   tests/kernel/boot --limit 2400 tests/kernel/scenarios/reservations-soak.sh 1800
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 . "$PATHD_SOURCE/tests/lib/stamps.sh"
-seconds=${1:-40}
+seconds=${1:-40} seed=${2:-${PATHD_TEST_SEED:-1}}
+echo "# $seconds s, seed $seed"
+RANDOM=$seed
 read_medium() { "$PATHD_SOURCE/tests/cluster/stamps.py" read "$medium" 0; }
 
 network 2

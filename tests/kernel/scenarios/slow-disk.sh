@@ -6,7 +6,7 @@
 #   tests/kernel/boot --mem 1024 --limit 5000 tests/kernel/scenarios/slow-disk.sh 600 200 tgt [SEED]
 . "$(dirname "$0")/../lib.sh" "$@"
 needs qemu-nbd
-cuts=${1:-6} kills=${2:-2} target=${3:-lio} seed=${4:-$RANDOM}
+cuts=${1:-6} kills=${2:-2} target=${3:-lio} seed=${4:-${PATHD_TEST_SEED:-1}}
 echo "# $cuts cuts and $kills kills over $target, seed $seed"
 RANDOM=$seed
 
@@ -59,10 +59,11 @@ check "queue" ctl map set "$map" --no-path queue
 
 # What runs in the engine plane's scenario speaks NBD.
 begin_stamps() {
+	local seed=$RANDOM # a background command would draw it in a reseeded subshell
 	qemu-nbd --format raw --cache none --socket "$work/nbd.sock" "/dev/mapper/$map" 2>>"$work/nbd.log" &
 	nbd_pid=$!
 	: >"$work/stamps.out" # not what the last one said
-	"$PATHD_SOURCE/tests/scenarios/stamps.py" "$work/nbd.sock" 32 "$RANDOM" \
+	"$PATHD_SOURCE/tests/scenarios/stamps.py" "$work/nbd.sock" 32 "$seed" \
 		>"$work/stamps.out" 2>"$work/stamps.log" &
 	stamps_pid=$!
 	wait_until 60 grep -q begun "$work/stamps.out" || not_ok "stamped writes begin" "$(tail -1 "$work/stamps.log")"
