@@ -31,6 +31,11 @@ def move(session, lun, own, others):
             waiting.append((0x2A, 0x06))
 
 
+def finish_transition(session, lun):
+    session.target.log(f"transition to {session.tag} finished")
+    move(session, lun, OPTIMIZED, STANDBY)
+
+
 def switch(session, lun, data):
     """SET TARGET PORT GROUPS, for the group that it came through: None, or the sense."""
     target = session.target
@@ -43,8 +48,7 @@ def switch(session, lun, data):
     if transition_ms:
         if not target.script.get("transition_hidden"):
             move(session, lun, TRANSITIONING, TRANSITIONING)
-        asyncio.get_running_loop().call_later(transition_ms / 1000, move, session, lun, OPTIMIZED,
-                                              STANDBY)
+        asyncio.get_running_loop().call_later(transition_ms / 1000, finish_transition, session, lun)
     else:
         move(session, lun, OPTIMIZED, STANDBY)
     if target.take("lost-switch"):
