@@ -77,11 +77,12 @@ end_spawned() { # PID [SIGNAL]
 # ends as soon as it can, so this costs time only where a test fails.
 targets_patience=${PATHD_TEST_PATIENCE:-10}
 wait_until() { # SECONDS COMMAND…: true when the command succeeded within that time
-	local end=$((SECONDS + $1 * targets_patience + 1))
+	local end=$((SECONDS + $1 * targets_patience + 1)) polls=0
 	shift
 	until "$@" >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] || { echo "waited in vain for: $*" >&2; return 1; }
-		sleep 0.02
+		# Most commands start pathctl and jq, so a long wait at a short interval would occupy a core.
+		if ((++polls <= 3)); then sleep 0.02; else sleep 0.1; fi
 	done
 }
 
