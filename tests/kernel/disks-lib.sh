@@ -11,9 +11,15 @@ start_drive() { # all|iscsi [COMMAND…]: which starts it
 	hear '^open$' 20 || not_ok "disks_open" "$heard"
 }
 end_drive() {
+	close_drive
+	reap_drive
+}
+close_drive() {
 	lines=()
 	exec {drive_in}>&- {drive[1]}>&-
 	hear '^closed$' 20 || not_ok "disks_close" "$heard"
+}
+reap_drive() {
 	wait "$drive_pid" 2>/dev/null
 	exec {drive_out}<&-
 }

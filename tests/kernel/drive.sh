@@ -11,7 +11,7 @@ quiet() { # NAME SECONDS: not a word
 	if checks_patience=1 hear . "$2"; then not_ok "$1" "$heard"; else ok "$1"; fi
 }
 within() { # NAME MS LIMIT_MS
-	if [ "$2" -le $(($3 * checks_patience)) ] 2>/dev/null; then ok "$1 ($2 ms)"; else not_ok "$1" "$2 ms, more than $3"; fi
+	if [ "$2" -le "$3" ] 2>/dev/null; then ok "$1 ($2 ms)"; else not_ok "$1" "$2 ms, more than $3"; fi
 }
 mark() { # into $began, without a process
 	local seconds
@@ -47,10 +47,12 @@ end_reader() {
 	wait "$reader"
 }
 # A black hole under I/O: when is it told, and is it the timeout? On a machine that stands still for
-# a part of the timeout the silence has begun before: then again. A socket that connects (02) is the
+# a part of the timeout the silence has begun before: then again. A late report is also
+# tried again; it must come within 700 ms, which distinguishes a timeout of 250 ms from the default.
+# test-netlink-watch.c checks the exact time. A socket that connects (02) is the
 # next login's; one that waits for its time to be over (06) has nothing left to send.
 black() { # NAME K PATH_TIMEOUT
-	local try earliest at
+	local try earliest at limit=$(($3 + 700))
 	for try in 1 2 3 4 5; do
 		nap 0.3
 		mark
@@ -62,12 +64,12 @@ black() { # NAME K PATH_TIMEOUT
 		sockets_left=$(grep -c " 020${2}000A:0CBC 0[^26]" /proc/net/tcp)
 		fault black off "$2"
 		at=${heard%% *}
-		[[ $at =~ ^[0-9]+$ && $((at - earliest)) -lt $(($3 - 30)) ]] || break
+		[[ $at =~ ^[0-9]+$ && ($((at - earliest)) -lt $(($3 - 30)) || $((at - began)) -gt $limit) ]] || break
 		hear " attached $2" 10
 	done
 	equals "$1: nothing is on its way any more" "$sockets_left" 0
 	[[ $heard == *timeout* ]] && ok "$1: told" || not_ok "$1: told" "$heard"
-	within "$1: in time" "$(since)" $(($3 + 100))
+	within "$1: in time" "$(since)" $limit
 	began=$earliest
 	at_least "$1: not too early" "$(since)" $(($3 - 30))
 }

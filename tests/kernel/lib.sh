@@ -192,7 +192,7 @@ start_traffic() {
 	(cd "$work" && exec fio --output-format=json --output=fio.json traffic.conf) >"$work/fio.log" 2>&1 &
 	fio_pid=$!
 	traffic_from=$(epoch_ms)
-	read -r _ traffic_sectors _ <<<"$(sectors)"
+	mark_traffic
 	wait_until 60 traffic_runs || { cat "$work/fio.log"; return 1; }
 }
 # Reads, sectors read, writes and sectors written of a block device; default: the map's.
@@ -207,9 +207,9 @@ traffic_runs() {
 	read -r _ now _ <<<"$(sectors)"
 	[ $((now - traffic_sectors)) -gt 800 ]
 }
-# How long after FROM (epoch ms) the first I/O ended that began after it (ms). resumed FROM
-resumed() {
-	cat "$work"/*_clat*.log | awk -F', *' -v from="$1" '
-		$1 - $2 / 1000000 >= from && (first == "" || $1 < first) { first = $1 }
-		END { print first == "" ? 999999 : int(first - from) }'
+mark_traffic() { read -r _ traffic_sectors _ <<<"$(sectors)"; }
+map_is_idle() {
+	local node reads writes
+	node=$(readlink -e "${device:-/dev/mapper/$map}")
+	read -r reads writes <"/sys/class/block/${node##*/}/inflight" && [ $((reads + writes)) = 0 ]
 }

@@ -51,17 +51,15 @@ equals() {
 		not_ok "$1" "found '$2', expected '$3'"
 	fi
 }
-# Limits of time are those of a machine that has nothing else to do; one that is ten times slower keeps them too.
-# What must not wait for a timer is shown with that timer set so long that the test would end first.
+# Functions that wait for a state multiply their timeout by this factor. Such a timeout only guards
+# against a hang. To show that a timer is not awaited, set that timer to longer than the guard.
 checks_patience=10
 # at_most NAME FOUND LIMIT (integers)
 at_most() {
-	local limit=$3
-	[[ $1 != *"(ms)"* ]] || limit=$((limit * checks_patience))
-	if [ -n "$2" ] && [ "$2" -le "$limit" ]; then
+	if [ -n "$2" ] && [ "$2" -le "$3" ]; then
 		ok "$1"
 	else
-		not_ok "$1" "found '$2', at most $limit expected"
+		not_ok "$1" "found '$2', at most $3 expected"
 	fi
 }
 # at_least NAME FOUND LIMIT (integers)

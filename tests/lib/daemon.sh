@@ -77,8 +77,14 @@ epoch_ms() { # also in $epoch_ms, for who has no time for a process
 	echo "$epoch_ms"
 }
 # The longest I/O (ms) that ended after FROM (epoch ms), and at most MS after it: stall FROM [MS]
+# Prints nothing and fails if fio logged no I/O in that interval.
 stall() {
 	cat "$work"/*_clat*.log | awk -F', *' -v from="$1" -v span="${2:-1e12}" '
 		$1 >= from && $1 <= from + span && $2 > longest { longest = $2 }
-		END { printf "%d", longest / 1000000 }'
+		END { if (longest == "") exit 1; printf "%d", longest / 1000000 }'
+}
+# Succeeds when all I/O that was outstanding has completed, and new I/O has completed after it.
+# The library of the data plane provides map_is_idle, mark_traffic and traffic_runs.
+io_completes() {
+	wait_until 10 map_is_idle && mark_traffic && wait_until 10 traffic_runs
 }

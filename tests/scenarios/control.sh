@@ -11,38 +11,32 @@ start_proxy "${tgt_ports[@]}" || exit 1
 refused "no daemon: exit status 3" "." 3 ctl status
 start_pathd - <<CONF
 [session]
-path-timeout = 2000
-nop-interval = 2000
+path-timeout = 600000
+login-timeout = 600000
+response-timeout = 600000
+nop-interval = 100
 CONF
 check "attach" attach "${proxy_ports[@]}"
 refused "a wrong verb: exit status 2" "." 2 ctl map frobnicate
 refused "an unknown map: exit status 1" "nobody" 1 ctl map show nobody
 check "help" ctl help
-(timeout 20 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" events >"$work/events.out" 2>&1) &
+(timeout 600 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" events >"$work/events.out" 2>&1) &
 follower=$!
 targets_pids+=("$follower")
 sleep 0.3
-ask_status() { # N: how long each answer took (ms), sorted, in $answers
-	local from i
-	answers=()
-	for ((i = 0; i < $1; i++)); do
-		from=${EPOCHREALTIME/[.,]/}
-		ctl status >/dev/null
-		answers+=($(((${EPOCHREALTIME/[.,]/} - from) / 1000)))
+# The timers are ten minutes long, so a reply that waited for a path would not arrive at all.
+status_replies() {
+	for _ in $(seq 10); do
+		ctl status --json --timeout 60 | jq -e .counts || return
 		sleep 0.05
 	done
-	mapfile -t answers < <(printf '%s\n' "${answers[@]}" | sort -n)
 }
-# What the machine and whatever else it does take of each answer is in both.
-ask_status 21
-usual=${answers[10]}
 proxy all blackhole >/dev/null
-# From before the loss is noticed until long after. Who waits for a path waits for path-timeout, again
-# and again.
-ask_status 60
-at_most "status answers while paths hang, the median (ms)" "${answers[30]}" $((2 * usual + 50))
-at_most "status answers while paths hang, the slowest (ms)" "${answers[59]}" 1000
-check "all paths were lost meanwhile" wait_until 5 has_usable "$map" 0
+check "status replies while pings are unanswered" status_replies
+check "no path has timed out before that" has_usable "$map" 4
+proxy all reset >/dev/null
+check "all paths are lost" wait_until 5 has_usable "$map" 0
+check "status replies while logins are unanswered" status_replies
 proxy all pass >/dev/null
 check "paths come back" wait_until 10 has_usable "$map" 4
 wait_until 5 grep -q path "$work/events.out"

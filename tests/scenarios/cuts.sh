@@ -7,6 +7,7 @@ set -u
 needs tgtd fio jq
 
 cuts=${PATHD_TEST_CUTS:-1000}
+traffic_iops=2000 # most cuts must hit a command in flight
 truncate -s 128M "$work/disk.img"
 fill_tgtd() { tgt_closed 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" && tgt_open 1; }
 # Now and then tgtd crashes when connections end.
@@ -29,13 +30,13 @@ check "attach" attach "${proxy_ports[@]}"
 resident() { awk '/^VmRSS/ { print $2 }' "/proc/$pathd_pid/status"; }
 descriptors() { find "/proc/$pathd_pid/fd" -mindepth 1 | wc -l; }
 no_clients() { [ "$(map_field "$map" stats.clients)" = 0 ]; }
-start_traffic 3 || exit 1
-end_traffic "traffic before"
+start_traffic 3000 || exit 1
+stop_traffic "traffic before"
 wait_until 5 no_clients
 resident_before=$(resident)
 descriptors_before=$(descriptors)
 start_traffic 3000 || exit 1
-RANDOM=7
+RANDOM=${PATHD_TEST_SEED:-7}
 for ((i = 0; i < cuts; i++)); do
 	path=p$((RANDOM % 4))
 	if ((RANDOM % 2)); then

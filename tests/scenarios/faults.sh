@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Every fault of the network under verified traffic on four paths: no I/O error, and the way back.
+# A fault stays active until the path has failed and its I/O has completed on the other paths.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd fio jq
@@ -8,44 +9,79 @@ needs tgtd fio jq
 truncate -s 128M "$work/disk.img"
 start_tgtd 4 && tgt_target 1 "$iqn" && tgt_lun 1 1 "$work/disk.img" || exit 1
 start_proxy "${tgt_ports[@]}" || exit 1
+# A connection that is closed must fail over without waiting for either timer.
 start_pathd - <<CONF
 [session]
-path-timeout = 500
-reinstate-timeout = 20000
+path-timeout = 600000
+reinstate-timeout = 600000
 [map]
 marginal-failures = 0
 CONF
 check "attach" attach "${proxy_ports[@]}"
 equals "four paths" "$(usable_paths "$map")" 4
 
-# What the machine does to I/O without a fault is nothing to hold against one.
-from=$(epoch_ms)
-start_traffic 3 || exit 1
-end_traffic "no fault: no I/O error"
-quiet=$(stall "$from")
-
-fault() { # NAME SECONDS PROXY-COMMAND…: harm p1 under traffic, heal it, see it back
-	local name=$1 seconds=$2 from
-	shift 2
-	start_traffic $((seconds + 2)) || { not_ok "$name" "no traffic"; return; }
-	from=$(epoch_ms)
-	proxy p1 "$@" >/dev/null
-	sleep "$seconds"
-	proxy p1 pass >/dev/null
-	end_traffic "$name: no I/O error"
-	at_most "$name: the longest I/O (ms)" "$(stall "$from")" $((${longest:-1500} + 5 * quiet))
+portal=127.0.0.1:${proxy_ports[1]}
+p1_session() { ctl session list --json | jq -r ".sessions[] | select(.portal == \"$portal\") | $1"; } # FILTER
+p1_reads() { ctl path list --json | jq ".paths[] | select(.portal == \"$portal\") | .stats.reads"; }
+p1_dropped_since() { [ "$(p1_session .drops)" -gt "$1" ]; }
+p1_read_since() { [ "$(p1_reads)" -ge $(($1 + 2)) ]; }
+inject() { # PROXY-COMMAND...
+	local command
+	for command; do
+		# shellcheck disable=SC2086
+		proxy p1 $command >/dev/null
+	done
+}
+fail_over() { # NAME PROXY-COMMAND...
+	local name=$1 drops
+	drops=$(p1_session .drops)
+	inject "${@:2}"
+	check "$name: the connection fails" wait_until 5 p1_dropped_since "$drops"
+	check "$name: I/O completes during the fault" io_completes
+	inject pass
 	check "$name: the path comes back" wait_until 8 has_usable "$map" 4
 }
-fault "reset" 3 reset
-fault "refused" 2 down
-fault "silent portal" 2 silent
-fault "closed in order" 3 fin
-fault "black hole" 3 blackhole
-fault "loss towards the target" 3 lose c2s
-fault "loss towards us" 3 lose s2c
-fault "standing still" 3 stop s2c
-# A path that is slow and alive keeps what it was given until it is healed.
-longest=8000 fault "slow drip" 3 drip s2c 64
-fault "cut inside a PDU" 3 cut 100001
-fault "delay" 2 delay 30
+declare -A began=() lasted=()
+time_out() { # NAME PROXY-COMMAND...: a fault that only path-timeout detects
+	began[$1]=$(epoch_ms)
+	fail_over "$@"
+	lasted[$1]=$(($(epoch_ms) - ${began[$1]}))
+}
+slow_down() { # NAME PROXY-COMMAND: the path is slow but alive
+	inject "$2"
+	check "$1: reads complete on the slow path" wait_until 8 p1_read_since "$(p1_reads)"
+	inject pass
+	check "$1: I/O completes afterwards" io_completes
+	check "$1: four paths are usable" wait_until 8 has_usable "$map" 4
+}
+
+start_traffic 3000 || exit 1
+fail_over "reset" reset
+fail_over "refused" down
+fail_over "closed in order" fin
+fail_over "cut inside a PDU" "cut 10001"
+stop_traffic "closed connections: no I/O error"
+
+cat >"$work/pathd.conf" <<CONF
+[session]
+path-timeout = 500
+reinstate-timeout = 600000
+[map]
+marginal-failures = 0
+CONF
+check "reload with a short path-timeout" ctl reload
+start_traffic 3000 || exit 1
+time_out "silent portal" silent "stop c2s"
+time_out "black hole" blackhole
+time_out "loss towards the target" "lose c2s"
+time_out "loss towards us" "lose s2c"
+time_out "standing still" "stop s2c"
+slow_down "delay" "delay 30"
+slow_down "slow drip" "drip s2c 64"
+stop_traffic "silent and slow connections: no I/O error"
+# test-session-time.c checks the exact timeout. This limit, eight times path-timeout, shows that the
+# configured value reaches the session and that failover adds no long wait.
+for name in "${!began[@]}"; do
+	at_most "$name: the longest I/O (ms)" "$(stall "${began[$name]}" "${lasted[$name]}")" 4000
+done
 equals "pathd is whole" "$(ctl status --json | jq -r .counts.paths_usable)" 4

@@ -18,14 +18,20 @@ reinstate-timeout = 20000
 marginal-failures = 0
 CONF
 check "attach with digests" attach "${proxy_ports[@]}" --header-digest crc32c --data-digest crc32c
-start_traffic 300 || exit 1
-for _ in 1 2 3 4 5; do
+drops() { # N: of the session through path N of the proxy
+	ctl session list --json | jq ".sessions[] | select(.portal == \"127.0.0.1:${proxy_ports[$1]}\") | .drops"
+}
+both_dropped_since() { [ "$(drops 1)" -gt "$1" ] && [ "$(drops 2)" -gt "$2" ]; }
+traffic_iops=1000 start_traffic 3000 || exit 1
+for round in 1 2 3 4 5; do
+	before=("$(drops 1)" "$(drops 2)")
 	proxy p1 garbage s2c 50000 >/dev/null
 	proxy p2 inject s2c 40 >/dev/null
-	sleep 1
+	check "round $round: both damaged connections are dropped" wait_until 8 both_dropped_since "${before[@]}"
 	proxy p1 pass >/dev/null
 	proxy p2 pass >/dev/null
-	sleep 0.3
+	check "round $round: the paths come back" wait_until 8 has_usable "$map" 4
 done
+check "I/O completes" io_completes
 stop_traffic "garbage from the target: no error, no wrong byte"
 check "all paths come back" wait_until 8 has_usable "$map" 4

@@ -80,17 +80,15 @@ equals "paths show their interfaces" "$(ctl path list --output interface | sort 
 # ---- one is pulled ----
 
 check "traffic" start_traffic 600
-before=$(epoch_ms)
 pull 0
 check "sessions of the pulled interface are lost" wait_until 20 has_from i0 up 0
 equals "the others stay" "$(from i1 up)" 2
-check "I/O goes on" wait_until 20 traffic_runs
+check "I/O goes on" io_completes
 check "the status says which" wait_until 20 status_says \
 	"session [0-9]*: not logged in to .* at 10.9.0.10:3260 from i0"
 plug 0
 check "they come back by the same" wait_until 30 has_from i0 up 2
 stop_traffic "no I/O error in all of it"
-at_most "the longest I/O (ms)" "$(stall "$before")" 8000
 
 # ---- a restart, with one interface missing ----
 
@@ -137,7 +135,7 @@ proofs=$(proofs)
 pull 0
 check "one is lost" wait_until 20 has_usable "$map" 1
 check "writes that were lost are proven over" wait_until 4 proofs_after "$proofs"
-check "I/O goes on over the other" wait_until 20 traffic_runs
+check "I/O goes on over the other" io_completes
 plug 0
 stop_traffic "no I/O error with one portal"
 

@@ -79,11 +79,10 @@ equals "nothing is left for the next start" "$(ctl persistent list --json | jq '
 equals "and no target" "$(ctl target list --json | jq '.targets | length')" 0
 
 # ---- csi-lib-iscsi: credentials in several calls, 3 s for each ----
-limit=$((3 * checks_patience))
 exits "csi: interface" 0 -m iface -I default -o show
 says "csi: transport" 'iface.transport_name = tcp'
 exits "csi: source" 0 -m discoverydb -t sendtargets -p "$a" -I default -o new
-begun=$SECONDS
+begun=$(epoch_ms)
 exits "csi: discovery" 0 -m discoverydb -t sendtargets -p "$a" -I default --discover
 says "csi: the target" "$a,1 ${iqn//./\\.}\\.chap"
 exits "csi: no secret: 24" 24 -m node -T "$iqn.chap" -p "$a" -l
@@ -92,7 +91,7 @@ exits "csi: user and secret" 0 -m node -T "$iqn.chap" -p "$a" -o update -n node.
 exits "csi: record" 0 -m node -T "$iqn.chap" -p "$a"
 says "the secret is not shown" 'node.session.auth.password = \*+'
 exits "csi: login" 0 -m node -T "$iqn.chap" -p "$a" -l
-at_most "csi: discovery and two logins within (s)" $((SECONDS - begun)) "$limit"
+at_most "csi: discovery and two logins within (ms)" $(($(epoch_ms) - begun)) 3000
 exits "csi: rescan" 0 -m node -T "$iqn.chap" -p "$a" -R
 exits "csi: wrong secret" 0 -m node -T "$iqn.chap" -p "$a" -o update -n node.session.auth.password -v another-secret
 exits "csi: logout" 0 -m node -T "$iqn.chap" -p "$a" -u

@@ -54,9 +54,9 @@ attach() {
 # ---- traffic ----
 
 # Verified traffic in the background: start_traffic SECONDS [FIO-OPTION…]; end_traffic waits for its
-# end, stop_traffic makes it end.
+# end, stop_traffic makes it end. Each of the two jobs issues $traffic_iops requests per second.
 start_traffic() {
-	local seconds=$1
+	local seconds=$1 iops=${traffic_iops:-200}
 	shift
 	cat >"$work/traffic.fio" <<-JOBS
 	[global]
@@ -74,24 +74,26 @@ start_traffic() {
 	verify=crc32c
 	verify_backlog=256
 	verify_fatal=1
-	rate_iops=2000
+	rate_iops=$iops
 	write_lat_log=$work/verified
 	[mixed]
 	rw=randrw
 	iodepth=32
 	offset=64M
 	size=32M
-	rate_iops=1500,1500
+	rate_iops=$((iops / 2)),$((iops / 2))
 	write_lat_log=$work/mixed
 	JOBS
 	run_traffic
 }
 run_traffic() { # what traffic.fio says
-	ios_before=$(map_field "$map" stats.ios)
+	mark_traffic
 	rm -f "$work"/*_clat*.log "$work/fio.json"
 	(cd "$work" && exec fio --output-format=json --output=fio.json traffic.fio) >"$work/fio.log" 2>&1 &
 	fio_pid=$!
 	targets_pids+=("$fio_pid")
 	wait_until 5 traffic_runs || { cat "$work/fio.log"; return 1; }
 }
+mark_traffic() { ios_before=$(map_field "$map" stats.ios); }
+map_is_idle() { [ "$(map_field "$map" 'stats | .inflight + .queued')" = 0 ]; }
 traffic_runs() { [ "$(map_field "$map" stats.ios)" -gt $((ios_before + 100)) ]; }

@@ -48,7 +48,7 @@ all_carry() { # NAME PATH…
 	done
 	ok "$name"
 }
-start_traffic 900 || exit 1
+traffic_iops=500 start_traffic 900 || exit 1
 all_carry "it uses all paths" "$a" "$b" "$c" "$d"
 for policy in round-robin least-blocks failover round-robin-subset weighted-paths least-queue-depth; do
 	check "set $policy under I/O" ctl policy set "$map" $policy

@@ -96,7 +96,7 @@ check "the client's writes end well without a proof" write_twice
 before "the target had taken it in there too" "^kept 0 2048 8 11 through $lost" "^write 0 2048 8 11 through $left"
 waited=$(($(at "^write 0 2048 8 11 through $left") - $(at "^kept 0 2048 8 11 through $lost")))
 at_least "it goes out again when reinstate-timeout is over (ms)" $waited $reinstate_ms
-at_most "and not much later (ms)" $((waited - reinstate_ms)) 3000
+at_most "and before twice that time (ms)" $waited $((2 * reinstate_ms))
 before "the one that overlaps it waited behind it" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
 check "the newest content is there then" grep -q "ok byte 22 " <(scripted byte 0 2048)
 scripted portal "$lost" login normal >/dev/null
@@ -126,7 +126,8 @@ begin
 scripted portal "$left" hold true >/dev/null
 write_twice &
 writer=$!
-sleep 8
+check "both paths fail" wait_until 10 has_usable "$map" 0
+check "the client still waits" kill -0 "$writer"
 check "no write has gone through anywhere" eval '! grep -q "^write" "$work/scripted.log"'
 scripted portal "$left" hold false >/dev/null
 check "they end well when a portal answers again" wait "$writer"

@@ -27,7 +27,7 @@ begin=$(uptime_ms)
 start_drive all
 ms=$(($(uptime_ms) - begin))
 echo "512 disks read in $ms ms, by a shell in $shell ms"
-at_most "512 disks are read, in % of a shell's time" $((ms * 100 / shell)) $((100 * checks_patience))
+at_most "512 disks are read, in % of a shell's time" $((ms * 100 / shell)) 100
 ask quiet
 h=$(host 0) g=$(host 1)
 for k in 0 1 2 3; do
@@ -44,7 +44,7 @@ equals "descriptors that are not used are closed" "$(find "/proc/$drive_pid/fd" 
 ticks() { local f; read -r -a f <"/proc/$drive_pid/stat"; echo $((f[13] + f[14])); }
 before=$(ticks)
 nap 5
-at_most "5 s without work cost, in ticks of 10 ms" $(($(ticks) - before)) $((5 * checks_patience))
+at_most "5 s without work cost, in ticks of 10 ms" $(($(ticks) - before)) 5
 ask counts
 hear '^changed' 5
 before=${heard#changed } before=${before%% *}

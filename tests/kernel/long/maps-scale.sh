@@ -43,7 +43,6 @@ resident() { awk '/VmRSS/ { print $2 }' "/proc/$drive_pid/status"; }
 cpu() { awk '{ print ($14 + $15) * 10 }' "/proc/$drive_pid/stat"; } # ms
 within() { # NAME VALUE LIMIT UNIT
 	local limit=$3
-	[ "$4" != ms ] || limit=$((limit * checks_patience)) # a guest counts time that others took from it
 	if [ "$2" -le "$limit" ] 2>/dev/null; then ok "$1 ($2 $4)"; else not_ok "$1" "$2 $4, more than $limit"; fi
 }
 start_drive

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
+traffic_iops=20
 network 2
 start_udev
 lio_disk one 64
@@ -46,9 +47,8 @@ from=$(epoch_ms)
 swap 1 0
 ended=$(epoch_ms)
 check "64: 5 s in transition" [ $((ended - from)) -ge 4900 ]
-nap 5
+check "64: I/O completes after it" io_completes
 stop_traffic "64: in transition: no I/O error"
-at_most "64: I/O goes on after it (ms)" "$(resumed "$ended")" 1000
 check "64: over the path that is optimized now" wait_until 30 carries 2
 
 # ---- two nodes that do not agree ----

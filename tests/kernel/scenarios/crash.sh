@@ -5,7 +5,7 @@
 # Usage: crash.sh [KILLS [SEED]]; KILLS is a multiple of 5.
 . "$(dirname "$0")/../lib.sh" "$@"
 
-kills=${1:-15} seed=${2:-20260101}
+kills=${1:-15} seed=${2:-${PATHD_TEST_SEED:-20260101}}
 
 # On a busy machine the traffic would take the time from what is started again.
 traffic_iops=20
@@ -14,7 +14,11 @@ network 2
 start_udev
 lio_disk one 64
 lio_target "$iqn" 2 one
-start_pathd
+# Adoption must not wait for this timer.
+start_pathd - <<CONF
+[session]
+reinstate-timeout = 600000
+CONF
 check "log in, persistent" log_in 2 --persistent
 check "a map with two paths" wait_map 2 20 || exit
 check "queue" ctl map set "$map" --no-path queue
@@ -24,39 +28,39 @@ check "a path that was failed by hand is let in again" wait_until 20 has_active 
 counted=$(failures "$map")
 sessions=$(kernel_sessions)
 check "traffic" start_traffic 1800
-began=$(epoch_ms)
 
 # Adopted: pathd knows two sessions that are up and a map with two paths.
 adopted() { [ "$(sessions_up)" = 2 ] && has_usable "$map" 2; }
+nap_below() { # MS; without a subshell, which would reseed RANDOM
+	local seconds
+	printf -v seconds 0.%03d $((RANDOM % $1))
+	nap "$seconds"
+}
 RANDOM=$seed
-took=()
 for round in $(seq "$kills"); do
-	nap 0.$(printf %03d $((RANDOM % 400)))
+	nap_below 400
 	kill_pathd
-	nap 0.$(printf %03d $((RANDOM % 100)))
+	nap_below 100
 	start_pathd
 	# Every fifth is left time to take all of it over; the others are killed while they do.
 	if [ $((round % 5)) = 0 ]; then
-		from=$(epoch_ms)
 		wait_until 20 adopted || { not_ok "round $round: adopted" "$(ctl status | tr '\n' ' ')"; break; }
-		took+=($(($(epoch_ms) - from)))
+		check "round $round: I/O completes" io_completes
 	fi
 done
 equals "killed and started $kills times" "$round" "$kills"
 check "in the end all is adopted" wait_until 20 adopted
-# The questions count, too, and on a busy machine one of them may take a minute.
-at_most "the median time to adopt (ms)" "$(printf '%s\n' "${took[@]}" | sort -n | sed -n $(((${#took[@]} + 1) / 2))p)" 5000
 equals "the same sessions: nobody logged in" "$(kernel_sessions)" "$sessions"
 equals "the same table: nobody loaded one" "$(failures "$map")" "$counted"
 check "both paths are active" has_active "$map" 2
-span=$(($(epoch_ms) - began))
 stop_traffic "$kills kills under verified writes: no I/O error"
-at_most "the longest I/O (ms)" "$(stall "$began" $span)" 1500
 
 # ---- what happens while nobody runs ----
 
 check "traffic" start_traffic 1800
 kill_pathd
+check "I/O completes without the daemon" io_completes
+: >"$work/pathd.conf"
 fault reset on 1
 nap 1
 start_pathd

@@ -68,10 +68,8 @@ ask "execute $h:0:0 silent 1 $inquiry 36 700"
 hears "a command into silence" '^done silent (timeout|lost|not-sent)' 5
 lines=()
 hears "the session is away: seen" "^changed $h:0:0:[13] .* (blocked|offline)\$" 20
-ask "execute $h:0:0 away 1 $inquiry 36 5000"
+ask "execute $h:0:0 away 1 $inquiry 36 600000"
 hears "the session is away: nothing is sent" '^done away not-sent' 2
-ms=${heard#* ms } ms=${ms%% *}
-at_most "the session is away: said at once (ms)" "$ms" 300
 lines=()
 fault black off 1
 hears "the session is back: seen" "^changed $h:0:0:[13] .* running\$" 60
@@ -82,14 +80,15 @@ check "the session is back: reads" wait_until 20 proves
 
 # ---- the end, with a read under way ----
 
+echo 600 >"/sys/class/iscsi_session/$session/recovery_tmo" # the read hangs until the fault ends
 fault black on 1
-ask "execute $h:0:0 read 3 $read_block 512 60000"
-ask "execute $h:0:0 late 1 $inquiry 36 60000"
-nap 0.3
-begin=$(uptime_ms)
-end_drive
-at_most "ended beside a read that hangs (ms)" $(($(uptime_ms) - begin)) 3000
+ask "execute $h:0:0 read 3 $read_block 512 600000"
+ask "execute $h:0:0 late 1 $inquiry 36 600000"
+check "a read is in flight" wait_until 5 grep -qE '^ *[1-9]' "/sys/block/$disk/inflight"
+close_drive
+check "closed while the read still hangs" grep -qE '^ *[1-9]' "/sys/block/$disk/inflight"
 fault black off 1
+reap_drive
 wait_until 30 eval 'grep -q LOGGED_IN /sys/class/iscsi_session/*/state'
 
 start_drive iscsi

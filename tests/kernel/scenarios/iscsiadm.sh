@@ -20,6 +20,7 @@ for k in 1 2; do
 	check "scan $k" adm -m node -T "$iqn" -p "$portal" -o update -n node.session.scan -v manual
 	begun=$(uptime_ms)
 	check "login $k" adm -m node -T "$iqn" -p "$portal" --login
+	# csi-lib-iscsi kills iscsiadm after 3 s.
 	at_most "login $k takes (ms)" $(($(uptime_ms) - begun)) 3000
 done
 adm -m session >"$work/sessions"

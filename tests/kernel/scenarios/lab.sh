@@ -71,11 +71,14 @@ check "log in" log_in 2
 check "a map with two paths" wait_map 2 30
 equals "two sessions in the kernel" "$(session_states)" "LOGGED_IN LOGGED_IN"
 equals "each with one disk" "$(disks_of | wc -w)" 2
-check "traffic" start_traffic 5
-from=$(epoch_ms)
+traffic_iops=20
+check "traffic" start_traffic 600
+local_port() { grep ' 0201000A:0CBC 01 ' /proc/net/tcp | awk '{ print $2 }'; } # of the connection to 10.0.1.2
+before=$(local_port)
 fault reset on 1
-end_traffic "a reset under traffic: no I/O error"
-at_most "a reset under traffic: the longest I/O (ms)" "$(stall "$from" 5000)" 4000
+check "a reset under traffic: the connection is replaced" wait_until 20 eval '[[ $(local_port) != @(|$before) ]]'
+check "a reset under traffic: I/O completes" io_completes
+stop_traffic "a reset under traffic: no I/O error"
 check "and both paths are back" wait_until 20 has_active "$map" 2
 for kind in disabled offline; do
 	fault $kind on 2

@@ -14,6 +14,7 @@ nothing_left() { # WHEN
 	check "$1: no map" wait_until 10 eval '[ "$(dmsetup ls)" = "No devices found" ]'
 }
 
+traffic_iops=20
 network 8
 start_udev
 lio_disk one 64
@@ -89,9 +90,16 @@ check "CHAP: with the right one" \
 check "mutual CHAP" login --portal 10.0.2.2 --user host-user --secret-file "$work/secret" \
 	--target-user target-user --target-secret-file "$work/target-secret"
 check "CHAP: two paths" wait_map 2 10
-check "CHAP: the way back after a loss" eval 'fault reset on 2; before=$(failures "$map")
-	dd if="/dev/mapper/$map" of=/dev/null bs=4k count=100 iflag=direct 2>/dev/null
-	wait_until 10 has_active "$map" 2 && [ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]'
+logins() { ctl session list --json | jq '.sessions[] | select(.portal == "10.0.2.2:3260") | .logins'; }
+logged_in_again() { # reads, so that the reset meets a segment
+	dd if="/dev/mapper/$map" of=/dev/null bs=4k count=100 iflag=direct
+	[ "$(logins)" -gt "$before" ]
+}
+before=$(logins)
+fault reset on 2
+check "CHAP: a new login after a loss" wait_until 10 logged_in_again
+check "CHAP: the way back after a loss" wait_until 10 eval \
+	'has_active "$map" 2 && [ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]'
 equals "no secret in sysfs" "$(grep -rlsE 'initiator-secret|target-secret' \
 	/sys/class/iscsi_session/*/* /sys/class/iscsi_connection/*/* 2>/dev/null)" ""
 equals "no secret in the log" "$(grep -cE 'initiator-secret|target-secret' "$work/pathd.log")" 0

@@ -43,9 +43,9 @@ end_reader
 
 # ---- I/O that the kernel holds ----
 
-ask "hold 1 60"
+ask "hold 1 600"
 nap 0.2
-equals "the kernel holds I/O for a minute" "$(cat /sys/class/iscsi_session/session"$sid"/recovery_tmo)" 60
+equals "the kernel holds I/O for ten minutes" "$(cat /sys/class/iscsi_session/session"$sid"/recovery_tmo)" 600
 fault refuse on 1
 (reads "$disk" 1) &
 reader=$!
@@ -53,11 +53,8 @@ hears "lost" ' down 1' 5
 nap 1
 check "a read waits" kill -0 $reader
 check "this machine does not reach itself" ip link set lo down
-mark
 ask "hold 1 0"
-wait $reader
-read -r now _ </proc/uptime
-within "until no time is to be held" $((10#${now/./} * 10 - began)) 500
+check "the read ends when the hold is cancelled" wait_until 4 test ! -d "/proc/$reader"
 ip link set lo up
 fault refuse off 1
 ask "login 1 1"

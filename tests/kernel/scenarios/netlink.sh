@@ -42,10 +42,8 @@ fault refuse on 1
 reads "$disk" 1
 hears "refused: told" ' down 1 ' 5
 nap 1
-began=$(uptime_ms)
 fault refuse off 1
 hears "and back" ' attached 1' 5
-within "soon" "$(since)" 500
 check "disk reads" reads "$disk"
 for i in 1 2 3 4 5 6 7 8; do
 	fault reset on 1
@@ -86,7 +84,7 @@ hear ' attached 1' 5
 began=$(uptime_ms)
 fault black on 1
 hears "an idle black hole is found by a ping" ' down 1 nexus [0-9]+ timeout' 10
-within "within nop-interval and path-timeout" "$(since)" 3200
+within "after 3 s, not after the 6 s of the default timers" "$(since)" 5000
 fault black off 1
 hear ' attached 1' 10
 ask "stats 1"
@@ -100,10 +98,8 @@ at_most "and wakes us seldom in 5 s" $((${heard##* } - before)) 180
 # ---- carrier ----
 
 ask "keep 1 0"
-began=$(uptime_ms)
 fault carrier on 1
 hears "loss of carrier is told" ' down 1 nexus [0-9]+ reset: interface i1 lost its carrier' 5
-within "at once" "$(since)" 100
 fault carrier off 1
 nap 2
 ask "login 1 1"

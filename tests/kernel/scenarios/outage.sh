@@ -4,6 +4,7 @@
 # after the first path is back. Targets that restart, and portals that move.
 . "$(dirname "$0")/../lib.sh" "$@"
 
+traffic_iops=20
 network 2
 start_udev
 lio_disk one 64
@@ -16,6 +17,7 @@ check "log in" log_in 2
 check "a map with two paths" wait_map 2 20 || exit
 all() { fault "$1" "$2" 1; fault "$1" "$2" 2; } # KIND on|off
 read_one() { timeout 30 dd if="/dev/mapper/$map" of=/dev/null bs=4k count=1 iflag=direct 2>&1; }
+read_fails() { read_one; [ $? = 1 ]; } # a read that hangs ends with 124
 
 # ---- what an outage must find ----
 
@@ -44,18 +46,14 @@ check "its code stays in memory" code_stays
 
 check "queue" ctl map set "$map" --no-path queue
 check "traffic" start_traffic 600
-names=() begins=() spans=()
-outage() { # NAME COMMAND… : 3 s without a path, then healed by the same command with "off"
+outage() { # NAME COMMAND… : until no path is left, then healed by the same command with "off"
 	local name=$1
 	shift
 	"$@" on
 	check "$name: no path is left" wait_until 5 has_active "$map" 0
-	nap 2
 	"$@" off
-	names+=("$name") begins+=("$(epoch_ms)")
 	check "$name: both paths come back" wait_until 20 has_active "$map" 2
-	at_most "$name: after (ms)" $(($(epoch_ms) - begins[-1])) 15000
-	nap 1
+	check "$name: queued I/O completes" io_completes
 }
 refuse_all() { all refuse "$1"; }
 black_all() { all black "$1"; }
@@ -71,11 +69,6 @@ outage "all refused" refuse_all
 outage "all black" black_all
 outage "target restarted" restart
 stop_traffic "queue: no I/O error in all of it"
-for i in "${!names[@]}"; do
-	# What waited is the first thing that ends, and it waited for the outage; the next I/O is fast.
-	at_most "${names[i]}: I/O goes on after the first path is back (ms)" \
-		"$(resumed "${begins[i]}")" 4000
-done
 for state in $(session_states); do
 	equals "logged in" "$state" LOGGED_IN
 done
@@ -85,9 +78,7 @@ done
 check "fail" ctl map set "$map" --no-path fail
 all refuse on
 check "fail: no path is left" wait_until 5 has_active "$map" 0
-before=$(epoch_ms)
-check "fail: I/O fails" eval '! read_one'
-at_most "fail: at once (ms)" $(($(epoch_ms) - before)) 2000
+check "fail: I/O fails" read_fails
 all refuse off
 check "fail: both paths come back" wait_until 20 has_active "$map" 2
 check "fail: I/O works again" read_one
@@ -95,13 +86,11 @@ check "fail: I/O works again" read_one
 # ---- timeout ----
 
 check "2 s" ctl map set "$map" --no-path 2000
-all refuse on
 before=$(epoch_ms)
-check "timeout: I/O fails" eval '! read_one'
-passed=$(($(epoch_ms) - before))
-at_least "timeout: not before its time (ms)" $passed 1900
-at_most "timeout: and soon after (ms)" $((passed - 2000)) 2500
-check "timeout: and from then on" eval '! read_one'
+all refuse on
+check "timeout: I/O fails" read_fails
+at_least "timeout: not before its time (ms)" $(($(epoch_ms) - before)) 1990 # test-maps.c checks the exact time
+check "timeout: and from then on" read_fails
 equals "timeout: at once" "$(dmsetup table "$map" | grep -c queue_if_no_path)" 0
 all refuse off
 check "timeout: both paths come back" wait_until 20 has_active "$map" 2

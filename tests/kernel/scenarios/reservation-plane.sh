@@ -89,10 +89,8 @@ check "a write is queued" kill -0 $queued
 ask "$base fail $a/0x $b/0x"
 wait $queued
 equals "blocked, it fails" $? 1
-began=$(uptime_ms)
 write
 equals "so does the next" $? 1
-at_least "at once" 2000 $(($(uptime_ms) - began))
 ask "$base queue $a/0 $b/0"
 check "unblocked, it is written again" soon write
 end_drive

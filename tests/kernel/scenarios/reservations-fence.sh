@@ -17,14 +17,10 @@ start_node b 2
 on b attach --portal 10.0.3.2
 check "both have keys" wait_until 60 has_registrations b 1
 
-from=$(epoch_ms)
 check "it writes" write
-usual=$(($(epoch_ms) - from)) # what a process takes here
-fails_at_once() { # NAME: a write, and within a second
-	local from
-	from=$(epoch_ms)
+# The map queues indefinitely, so a write that is queued ends with status 124 instead of 1.
+fails_at_once() { # NAME
 	refused "$1" "error|denied|not permitted|exchange" 1 write
-	at_most "$1: at once (ms)" $(($(epoch_ms) - from)) $((1000 + 2 * usual))
 }
 # Each registration counts PRGENERATION up; those of the other node do not matter here.
 changes() { echo $(($(generation) - $(registrations b))); }
@@ -40,7 +36,7 @@ before=$(changes)
 fails_at_once "36: the next, too"
 fault refuse on 1
 fault refuse on 2
-nap 2
+check "37: both sessions are lost" wait_until 30 eval '[ "$(sessions_up)" = 0 ]'
 fails_at_once "37: and without a path"
 fault refuse off 1
 fault refuse off 2

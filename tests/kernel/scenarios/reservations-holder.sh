@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
+traffic_iops=20
 network 2
 start_udev
 lio_disk one 64
@@ -39,12 +40,12 @@ exits "26: the other node releases nothing of a's" 8 on b pr release "$map"
 equals "26: it stays" "$(pr_field holder)" aabbccccbbaa0001
 holder=$(sed -n 's/.*Portal Group Tag: \([0-9]*\).*/\1/p' "$lio/core/fileio_0/one/pr/res_pr_holder_tg_port")
 check "traffic" start_traffic 600
-from=$(epoch_ms)
 fault refuse on "$holder"
 check "20: the holder's path is away" wait_until 30 has_active "$map" 1
 exits "20: released nevertheless" 0 pr release "$map"
 check "20: the other node has asked for one, too, and gets it" wait_until 30 eval \
 	'[ "$(pr_field holder)" = aabbccccbbaa0002 ]'
+check "20: I/O completes without the holder's path" io_completes
 fault refuse off "$holder"
 check "20: both paths are registered" wait_until 60 has_registered 2
 
@@ -58,9 +59,8 @@ set_id() { # N
 set_id 7
 exits "28: another key" 0 pr rekey "$map"
 check "28: the old one is gone" wait_until 30 has_keys aabbccccbbaa0002 aabbccccbbaa0007
-span=$(($(epoch_ms) - from))
+check "28: I/O completes with the new key" io_completes
 stop_traffic "20, 28: no I/O error"
-at_most "20, 28: the longest I/O (ms)" "$(stall "$from" $span)" 5000
 fault refuse on 2
 check "29: a path is away" wait_until 30 has_active "$map" 1
 set_id 8

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
+traffic_iops=20
 network 2
 start_udev
 lio_disk one 64
@@ -25,21 +26,24 @@ check "2: another path comes" wait_until 60 has_active "$map" 2
 equals "2: it has the key" "$(registrations a)" 2
 nap 1
 before=$(listed)
-from=$(epoch_ms)
+failed=$(failures "$map")
 kill_pathd
+check "32: I/O completes without the daemon" io_completes
 start_pathd
 check "32: adopted" wait_until 60 has_registered 2
 equals "32: nobody registered again" "$(listed)" "$before"
 check "32: both paths stayed" has_active "$map" 2
-span=$(($(epoch_ms) - from))
+check "32: I/O completes after the restart" io_completes
+equals "32: no path has failed" "$(failures "$map")" "$failed"
 stop_traffic "2, 32: no I/O error"
-at_most "32: the longest I/O (ms)" "$(stall "$from" $span)" 3000
 equals "1: the key is made of both ids" "$(pr_field key)" aabbccccbbaa0001
 check "both nodes are seen" wait_until 30 has_keys aabbccccbbaa0001 aabbccccbbaa0002
 
 before=$(listed)
+logins() { ctl session list --json | jq '.sessions[0].logins'; }
+logins_before=$(logins)
 ctl session drop "$(ctl session list --json | jq -r '.sessions[0].id')" >/dev/null
-nap 2
+check "8: it logs in again" wait_until 60 eval '[ "$(logins)" -gt "$logins_before" ] && has_registered 2'
 check "8: a session is back" wait_until 60 has_active "$map" 2
 equals "8: nobody registered again" "$(listed)" "$before"
 
