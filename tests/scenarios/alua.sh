@@ -59,7 +59,7 @@ check "events tell of it" wait_until 30 event_says "switched to port group 1: th
 forget
 scripted set transition_ms 1000 >/dev/null
 check "map switch: succeeds with a transition" ctl map switch "$map" "$(path_of 2 id)"
-check "map switch: answers when the transition is over" said 1 "^transition to 2 finished"
+check "map switch: returns after the transition" said 1 "^transition to 2 finished"
 check "map switch: the unit is there" wait_until 30 rests_in 2
 scripted unset transition_ms >/dev/null
 check "map switch: again" ctl map switch "$map" "$(path_of 2 id)"

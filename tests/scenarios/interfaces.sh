@@ -83,7 +83,7 @@ check "traffic" start_traffic 600
 pull 0
 check "sessions of the pulled interface are lost" wait_until 20 has_from i0 up 0
 equals "the others stay" "$(from i1 up)" 2
-check "I/O goes on" io_completes
+check "I/O continues" io_completes
 check "the status says which" wait_until 20 status_says \
 	"session [0-9]*: not logged in to .* at 10.9.0.10:3260 from i0"
 plug 0
@@ -135,7 +135,7 @@ proofs=$(proofs)
 pull 0
 check "one is lost" wait_until 20 has_usable "$map" 1
 check "writes that were lost are proven over" wait_until 4 proofs_after "$proofs"
-check "I/O goes on over the other" io_completes
+check "I/O continues over the other" io_completes
 plug 0
 stop_traffic "no I/O error with one portal"
 

@@ -88,7 +88,7 @@ ask "execute $h:0:0 silent 2 $inquiry 36 1000"
 hears "no answer" '^done silent timeout' 5
 ms=${heard#* ms } ms=${ms%% *}
 at_least "no answer: not before its time" "$ms" 990
-at_most "no answer: before the timeout of the disk, 7 s or more (ms)" "$ms" 6000
+at_most "no response: the command times out before the disk timeout of at least 7 s (ms)" "$ms" 6000
 echo 0 >$debug/opts
 echo 0 >$debug/every_nth
 again() { ask "execute $h:0:0 after 2 $inquiry 36 1000" && hear '^done after' 5 && [[ $heard == *answered* ]]; }

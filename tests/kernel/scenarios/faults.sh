@@ -50,7 +50,7 @@ configure() { # LINE...: of [session]
 	check "reload with ${*:-the default timers}" ctl reload
 }
 failed_since() { [ "$(failures "$map")" -gt "$1" ]; }
-# The kernel asks only once in ten minutes who has the portal's address, and does not learn it from who asks us.
+# The kernel repeats its ARP request for the portal only every ten minutes, and ignores requests from the portal.
 slow_arp() { # K
 	echo 600000 >"/proc/sys/net/ipv4/neigh/i$1/retrans_time_ms"
 	echo 8 >"/proc/sys/net/ipv4/conf/i$1/arp_ignore"

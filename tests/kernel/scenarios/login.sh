@@ -98,7 +98,7 @@ logged_in_again() { # reads, so that the reset meets a segment
 before=$(logins)
 fault reset on 2
 check "CHAP: a new login after a loss" wait_until 10 logged_in_again
-check "CHAP: the way back after a loss" wait_until 10 eval \
+check "CHAP: both paths recover after a loss" wait_until 10 eval \
 	'has_active "$map" 2 && [ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]'
 equals "no secret in sysfs" "$(grep -rlsE 'initiator-secret|target-secret' \
 	/sys/class/iscsi_session/*/* /sys/class/iscsi_connection/*/* 2>/dev/null)" ""
