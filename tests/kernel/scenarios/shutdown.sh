@@ -24,7 +24,7 @@ look_after() {
 	equals "a service writes until its end" \
 		"$(debugfs -R 'cat /last' "$work/plain.img" 2>/dev/null)" "the last word"
 	began=$(cat "$work/began")
-	ended=$(sed -nE 's/^\[ *([0-9]+)\..*reboot: Power down.*/\1/p' "$console")
+	ended=$(sed -nE 's/^\[ *([0-9]+)\..*reboot: (Power down|System halted).*/\1/p' "$console")
 	echo "# off after $((${ended:-9999} - began)) s" >&2
 	# pathd-shutdown waits 10 s for the lost path. A service that hangs costs systemd's timeout of 90 s.
 	at_most "off soon, though a target is gone (s)" $((${ended:-9999} - began)) 60

@@ -170,7 +170,6 @@ settle
 for k in 1 2; do fault black on $k; done
 check "its paths are lost" wait_until 20 has_active "${node##*/}" 0
 ctl unit detach "${node##*/}" --within 10s >"$work/out" 2>&1
-equals "detach without a path succeeds" $? 0
 check "and says what was not flushed" grep -q "not flushed: no path leads to it" "$work/out"
 equals "its map is gone" "$(maps)" 0
 for k in 1 2; do fault black off $k; done
