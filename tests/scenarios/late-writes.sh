@@ -33,12 +33,13 @@ try() { # NAME PORT…: at the proxies before these ports
 	shift
 	rm -rf "$work/state"
 	start_proxy "$@" || exit 1
-	# With the default reconnect-max, each round would wait 5 s for the flapping session.
+	# Repeated faults lengthen the reconnect pause and the path timeout; these two options cap them.
 	start_pathd - <<-CONF
 	[session]
 	path-timeout = 300
 	reinstate-timeout = 20000
 	reconnect-max = 80
+	command-timeout = 1000
 	[map]
 	marginal-failures = 0
 	CONF
