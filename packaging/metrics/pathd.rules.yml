@@ -42,6 +42,12 @@ groups:
         annotations:
           summary: I/O on {{ $labels.map }} has failed on {{ $labels.instance }}
           description: Look after what got the errors, as a file system may be read-only now.
+      - alert: PathdWriteDrainTimeout
+        expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Unacknowledged writes may have overwritten newer data on {{ $labels.instance }}
+          description: The target did not confirm that the writes of a failed session had finished. See write-drain-timeout in pathd-events(7).
       - alert: PathdMapDegraded
         expr: pathd_map_state{state="degraded"} == 1
         for: 5m

@@ -164,6 +164,16 @@ static const struct event_row rows[] = {
 	  "The path reports a smaller LUN than another path of the map, or it is write-protected "
 	  "and another path is not. pathd sends no I/O on it. Correct the LUN's settings on that "
 	  "portal. pathd uses the path again after the next path check or `pathctl rescan`." },
+	{ EVENT_WRITE_DRAIN_TIMEOUT, NULL, NULL, "write-drain-timeout",
+	  "214259e86a9e4a9bb6a1f041db8ae4c4",
+	  "Unacknowledged writes of @PATHD_OBJECT@ may overwrite newer data",
+	  "Writes were in flight when a connection failed or pathd crashed, and the target did not "
+	  "confirm in time that they have finished. pathd has resumed writing without that "
+	  "confirmation. If the target still executes one of the original writes, it overwrites "
+	  "newer data. Check the target's log for stalled commands, and verify the data if there "
+	  "were any. To make this less likely, give each portal group more than one portal "
+	  "(`pathctl doctor` lists those with only one), or raise reinstate-timeout in "
+	  "pathd.conf(5)." },
 	{ EVENT_MAP_NOT_MADE, NULL, NULL, "map-not-made",
 	  "fe35f12bec80430996560b216af56630",
 	  "Map @PATHD_OBJECT@ is not as it should be in the kernel",

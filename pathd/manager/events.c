@@ -22,6 +22,7 @@ struct kept_event {
 
 struct events {
 	uint64_t last;
+	uint64_t counts[EVENT_COUNT];
 	struct list subscriptions;
 	struct kept_event *ring[MANAGER_EVENTS_KEPT]; /* sequence modulo size; NULL: none or lost */
 };
@@ -59,6 +60,11 @@ void events_free(struct events *events)
 uint64_t events_last(const struct events *events)
 {
 	return events->last;
+}
+
+uint64_t events_count(const struct events *events, enum event event)
+{
+	return events->counts[event];
 }
 
 static const char *keep(char **at, const char *text)
@@ -161,6 +167,7 @@ __attribute__((format(printf, 5, 0))) static void tell(struct events *events, en
 
 	vsnprintf(text, sizeof(text), format, arguments);
 	log_event(subject, map, row, text);
+	events->counts[event]++;
 	slot = &events->ring[++events->last % MANAGER_EVENTS_KEPT];
 	free(*slot);
 	*slot = make_event(subject, map, events->last, text);

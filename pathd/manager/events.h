@@ -15,6 +15,9 @@ void events_free(struct events *events);
 /** The newest sequence number; 0: none yet. */
 uint64_t events_last(const struct events *events);
 
+/** events_count - the number of events of this kind since the daemon started. */
+uint64_t events_count(const struct events *events, enum event event);
+
 /** What an event is about. @from and @to may be NULL. */
 struct event_subject {
 	enum manager_event_level level;

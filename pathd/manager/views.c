@@ -75,6 +75,7 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.portals = count_portals(manager),
 		.targets = count_targets(manager),
 		.persistents = count_list(&manager->login_records),
+		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),
 		.last_event = events_last(manager->events),
 		.config_mistake = manager->config_mistake,
 	};

@@ -197,6 +197,7 @@ struct manager_status {
 	uint64_t fenced_us;     /* 0: not known */
 	size_t clients;
 	size_t persistents;
+	uint64_t write_drain_timeouts; /* events of that name since the daemon started */
 	uint64_t last_event; /* sequence number of the newest event; 0: none yet */
 };
 

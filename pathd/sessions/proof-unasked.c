@@ -105,9 +105,9 @@ bool unasked_behind(const struct manager *manager, const char *target_name)
 void unasked_on_open(struct manager *manager, struct map_record *record)
 {
 	if (record->recall == MAP_RECALL_UNASKED)
-		events_emit(manager->events,
+		events_tell(manager->events, EVENT_WRITE_DRAIN_TIMEOUT,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", record->stored.name, NULL, NULL },
-			    "opens without proof that writes of before the daemon's start are over: a session "
-			    "to its target has not shown the unit (reinstate-timeout)");
+			    "opening the map although writes of the previous daemon may not have finished: "
+			    "a session to its target did not list the LUN (reinstate-timeout)");
 	record->recall = MAP_RECALL_NONE;
 }

@@ -167,13 +167,13 @@ static bool somebody_answers(const struct proof *proof, const struct proof_unit 
 		 proof->session->admission.state == ADMISSION_WAITING));
 }
 
-static void emit(const struct proof *proof, const char *text)
+static void emit(const struct proof *proof, enum event event, const char *text)
 {
 	const bool has_session = proof->session || !proof->recalled;
 	char name[16];
 
 	snprintf(name, sizeof(name), "%u", proof->session_id);
-	events_emit(proof->manager->events,
+	events_tell(proof->manager->events, event,
 		    &(struct event_subject){
 			    .level = MANAGER_EVENT_WARNING,
 			    .noun = has_session ? "session" : "target",
@@ -186,19 +186,20 @@ static void tell_given_up(const struct proof *proof, bool late)
 {
 	const struct manager *manager = proof->manager;
 	char why[100];
-	char text[256];
+	char text[320];
 
 	if (late)
-		snprintf(why, sizeof(why), "the target answers, but has not said so in %u s",
+		snprintf(why, sizeof(why), "the target responds, but did not confirm it within %u s",
 			 limit_ms(manager) / 1000);
 	else
 		snprintf(why, sizeof(why),
-			 "nobody who could tell has answered for %u ms (reinstate-timeout)",
+			 "no confirmation from the portal group for %u ms (reinstate-timeout)",
 			 timeout_ms(manager));
-	snprintf(text, sizeof(text), "%s without proof that %s are over: %s",
-		 proof->recalled ? "maps open" : "lost writes are sent again",
-		 proof->recalled ? "writes of before the daemon's start" : "their old copies", why);
-	emit(proof, text);
+	snprintf(text, sizeof(text), "%s may not have finished: %s",
+		 proof->recalled ? "opening maps although writes of the previous daemon" :
+				   "resuming writes although unacknowledged writes",
+		 why);
+	emit(proof, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
 
 static void tell_long(struct proof *proof)
@@ -213,7 +214,7 @@ static void tell_long(struct proof *proof)
 		 "this session ends that",
 		 proof->recalled ? "maps" : "lost writes",
 		 proof->recalled ? "writes of before the daemon's start" : "their old copies");
-	emit(proof, text);
+	emit(proof, EVENT_OF_STATE, text);
 }
 
 static void set_timer(const struct proof *proof)
@@ -412,13 +413,13 @@ bool proof_can_ask(const struct session *session)
 
 void proof_on_unheld(const struct session *session, const struct fault *fault)
 {
-	char text[256];
+	char text[FAULT_TEXT_MAX + 80];
 
 	if (!session->proof)
 		return;
 	snprintf(text, sizeof(text),
-		 "lost writes are sent again without proof that their old copies are over: %.150s", fault->text);
-	emit(session->proof, text);
+		 "resuming writes although unacknowledged writes may not have finished: %s", fault->text);
+	emit(session->proof, EVENT_WRITE_DRAIN_TIMEOUT, text);
 }
 
 void proof_leave(struct session *session)

@@ -7,3 +7,5 @@ map_field() { ctl map show "$1" --json | jq -r ".map.$2"; }       # MAP FIELD
 usable_paths() { ctl map show "$1" --json | jq '[.paths[] | select(.usable)] | length'; } # MAP
 has_usable() { [ "$(usable_paths "$1")" = "$2" ]; }                # MAP N
 sessions_up() { ctl session list --json | jq '[.sessions[] | select(.state == "up")] | length'; }
+# The number of write-drain-timeout events since the daemon started.
+drain_timeouts() { ctl status --json | jq .write_drain_timeouts; }

@@ -109,7 +109,8 @@ wait "$writer"
 equals "lost writes: it ends well" $? 0
 check "lost writes: the switch is told" wait_until 30 has_news "switched to"
 equals "lost writes: no switch while they are waited for" \
-	"$(news | grep -oE 'without proof|switched to' | paste -sd,)" "without proof,switched to"
+	"$(ctl events --past --after 0 --json | tail -n "+$((marked + 1))" |
+		grep -oE 'write-drain-timeout|switched to' | paste -sd,)" "write-drain-timeout,switched to"
 check "lost writes: newer data" io "write -P 34 1M 4k"
 scripted portal "${scripted_ports[0]}" hold false >/dev/null
 check "lost writes: the newer data stays" io "read -P 34 1M 4k"

@@ -58,6 +58,7 @@ check "two paths" wait_until 5 has_usable "$map" 2
 begin
 isid=$(isid_of "$lost")
 check "the client's writes end well, long before reinstate-timeout is over" write_twice
+equals "there is no write-drain-timeout event" "$(drain_timeouts)" 0
 before "the target had taken the write in" "^kept 0 2048 8 11 through $lost" "^login $left isid $isid"
 before "the same ISID through the other portal makes it give that up" "^given up [0-9]+ through $lost" "^login $left isid $isid"
 before "only then the write goes out again" "^login $left isid $isid" "^write 0 2048 8 11 through $left"
@@ -93,6 +94,7 @@ check "two paths of two groups" wait_until 5 has_usable "$map" 2
 begin
 scripted portal "$lost" login gone >/dev/null # one that answers, however late, is waited for
 check "the client's writes end well without a proof" write_twice
+equals "a write-drain-timeout event reports it" "$(drain_timeouts)" 1
 before "the target had taken it in there too" "^kept 0 2048 8 11 through $lost" "^write 0 2048 8 11 through $left"
 waited=$(($(at "^write 0 2048 8 11 through $left") - $(at "^kept 0 2048 8 11 through $lost")))
 at_least "it goes out again when reinstate-timeout is over (ms)" $waited $reinstate_ms

@@ -124,6 +124,8 @@ static const struct metric metrics[] = {
 	SECONDS("pathd_start_time_seconds", STATUS, "/started_us", SECOND_US,
 		"When pathd was started, since 1970."),
 	GAUGE("pathd_up", ITSELF, "/up", "1 if pathd answers."),
+	COUNTER("pathd_write_drain_timeouts_total", STATUS, "/write_drain_timeouts",
+		"Times that writing resumed without confirmation that older writes had finished."),
 };
 
 const struct metric_source_row *metric_source_row_of(enum metric_source source)

@@ -154,6 +154,7 @@ for ((kill = 1; kill <= kills; kill++)); do
 	nap_up_to 500
 	[ $((RANDOM % 2)) = 0 ] || cut
 	nap_up_to 500
+	drain_timeouts >>"$work/drain-timeouts"
 	log kill
 	kill_pathd
 	nap_up_to 300
@@ -180,5 +181,6 @@ end_stamps "logouts"
 # While lost writes wait long each path carries one command at a time.
 at_their_depth() { ! grep -qx 1 /sys/block/sd*/device/queue_depth; }
 check "all disks take many commands again" wait_until 10 at_their_depth
-equals "lost writes sent without proof" "$(grep -c 'without proof' "$work/pathd.log")" 0
+drain_timeouts >>"$work/drain-timeouts"
+equals "no daemon reported a write-drain-timeout" "$(sort -u "$work/drain-timeouts")" 0
 [ $crashes = 0 ] || echo "# tgtd crashed $crashes times"

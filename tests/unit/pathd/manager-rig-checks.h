@@ -85,6 +85,26 @@ static inline size_t events_about(struct rig *rig, const char *noun, const char 
 	return count.events;
 }
 
+static inline void count_drain_timeout(void *owner, const struct manager_event *event)
+{
+	struct event_count *count = owner;
+
+	count->events += strcmp(event->noun, count->noun) == 0 && event->name &&
+			 strcmp(event->name, "write-drain-timeout") == 0;
+}
+
+/** The number of write-drain-timeout events for objects of type @noun. */
+static inline size_t drain_timeouts(struct rig *rig, const char *noun)
+{
+	struct manager_subscription *subscription;
+	struct event_count count = { .noun = noun };
+
+	assert_int_equal(
+		manager_subscribe(rig->manager, 0, count_drain_timeout, &count, &subscription, NULL), 0);
+	manager_unsubscribe(subscription);
+	return count.events;
+}
+
 static inline int set_up(void **state)
 {
 	*state = rig_new();

@@ -141,12 +141,12 @@ static void time_tells_where_nobody_else_can(void **state)
 	kill_and_restart(rig);
 	rig_run(rig, is_open);
 	assert_elapsed_ms(rig, begun_us, 500);
-	assert_int_equal(events_about(rig, "map", "without proof"), 0); /* the session has said it */
+	assert_int_equal(drain_timeouts(rig, "map"), 0); /* the session has said it */
 }
 
 static bool all_are_given_up(struct rig *rig)
 {
-	return events_about(rig, "target", "maps open without proof") == RIG_PORTALS;
+	return drain_timeouts(rig, "target") == RIG_PORTALS;
 }
 
 static bool knows_a_target(struct rig *rig)
@@ -268,7 +268,7 @@ static void wait_for_busy_unit(struct rig *rig, struct rig_unit *unit)
 	rig_run(rig, the_first_is_in);
 	until_us = now_us(rig) + 1500000;
 	rig_run(rig, time_is_over);
-	assert_int_equal(events_about(rig, "session", "without proof"), 0);
+	assert_int_equal(drain_timeouts(rig, "session"), 0);
 }
 
 static void who_was_asked_elsewhere_has_time_to_be_probed(void **state)
@@ -322,7 +322,7 @@ static void assert_only_time_opens(struct rig *rig, uint64_t begun_us)
 	rig_run(rig, has_a_map);
 	rig_run(rig, is_open);
 	assert_time_is_over(rig, begun_us);
-	assert_int_equal(events_about(rig, "map", "without proof"), 1);
+	assert_int_equal(drain_timeouts(rig, "map"), 1);
 }
 
 /* The unit is shown when all sessions have had their lists. Returns when the crash was. */
@@ -370,7 +370,7 @@ static void a_unit_that_is_new_is_not(void **state)
 	rig->units[1] = (struct rig_unit){ .naa = 2, .blocks = 4096 };
 	crash_and_show_late(rig, &rig->units[1]);
 	rig_run(rig, the_second_is_open);
-	assert_int_equal(events_about(rig, "map", "without proof"), 0);
+	assert_int_equal(drain_timeouts(rig, "map"), 0);
 }
 
 static void an_orderly_restart_does_not_end_that_wait(void **state)
@@ -402,7 +402,7 @@ static void another_unit_at_its_lun_does_not_tell_for_it(void **state)
 	kill_and_restart(rig);
 	rig_run(rig, the_second_is_open);
 	assert_time_is_over(rig, begun_us);
-	assert_int_equal(events_about(rig, "map", "without proof"), 1);
+	assert_int_equal(drain_timeouts(rig, "map"), 1);
 }
 
 static void log_in_as(struct rig *rig, unsigned int portal, const char *initiator)
@@ -494,7 +494,7 @@ static void crash_and_open_by_time(struct rig *rig)
 	kill_and_restart(rig);
 	rig_run(rig, is_open);
 	assert_time_is_over(rig, begun_us);
-	assert_int_equal(events_about(rig, "session", "maps open without proof"), 1);
+	assert_int_equal(drain_timeouts(rig, "session"), 1);
 }
 
 static void crash_and_open_by_proof(struct rig *rig)
@@ -584,7 +584,7 @@ static void the_old_group_counts_until_its_writes_are_given_up(void **state)
 	rig->config->session.reinstate_timeout_ms = 500;
 	lose_and_move(rig);
 	rig_run(rig, row_has_other_group);
-	assert_int_equal(events_about(rig, "session", "sent again without proof"), 1);
+	assert_int_equal(drain_timeouts(rig, "session"), 1);
 	crash_and_open_by_proof(rig);
 }
 

@@ -1114,7 +1114,7 @@ static void what_a_session_of_iscsid_lost_is_asked_for_with_its_own_isid(void **
 	rig_run(rig, session_one_is_proven);
 	assert_int_equal(rig->portals[0].ordered, 1);
 	assert_memory_equal(rig->portals[0].last_isid, theirs, 6);
-	assert_int_equal(events_about(rig, "session", "without proof"), 0);
+	assert_int_equal(drain_timeouts(rig, "session"), 0);
 	rig_run(rig, has_one_up);
 	assert_memory_equal(rig->portals[0].last_isid, rig->sessions[1].isid, 6);
 	assert_memory_not_equal(rig->sessions[1].isid, theirs, 6);

@@ -244,7 +244,7 @@ static void who_answers_at_the_last_moment_is_asked(void **state)
 	rig->ops.execute = execute_until;
 	rig->portals[0].manner = RIG_ANSWERS;
 	rig_run(rig, session_one_is_proven);
-	assert_int_equal(events_about(rig, "session", "without proof"), 0);
+	assert_int_equal(drain_timeouts(rig, "session"), 0);
 	assert_int_equal(rig->barriers, 1);
 }
 
@@ -272,7 +272,7 @@ static void who_waits_for_its_turn_to_ask_loses_no_time(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_proven);
 	assert_true(answer.done);
-	assert_int_equal(events_about(rig, "session", "without proof"), 0);
+	assert_int_equal(drain_timeouts(rig, "session"), 0);
 }
 
 static void a_slow_answer_is_waited_for(void **state)
@@ -306,7 +306,7 @@ static void a_target_that_fails_is_waited_for_but_not_for_ever(void **state)
 	rig_run(rig, time_is_over);
 	assert_int_equal(rig->sessions[1].proven, 0);
 	rig_run(rig, session_one_is_proven);
-	assert_true(events_about(rig, "session", "has not said so in 2 s") > 0);
+	assert_true(drain_timeouts(rig, "session") > 0);
 }
 
 static void a_unit_that_never_answers_is_given_up(void **state)
@@ -317,9 +317,12 @@ static void a_unit_that_never_answers_is_given_up(void **state)
 	rig->ops.holds_lost_ms = 2000;
 	rig_log_in(rig, NULL);
 	rig->units[0].stuck = true;
+	until_us = now_us(rig) + 1999000;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_proven);
-	assert_int_equal(events_about(rig, "session", "has not said so in 2 s"), 1);
+	assert_true(time_is_over(rig));
+	assert_int_equal(drain_timeouts(rig, "session"), 1);
+	assert_int_equal(status_of(rig).write_drain_timeouts, 1);
 	rig_run(rig, has_four_up);
 }
 

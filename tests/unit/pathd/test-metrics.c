@@ -125,6 +125,8 @@ static const struct text_row text_rows[] = {
 	  "# TYPE pathd_login_failures_total counter\n"
 	  "pathd_login_failures_total{cause=\"timed-out\"} 3\n"
 	  "pathd_login_failures_total{cause=\"no-route\"} 1\n" },
+	{ "write drain timeouts are counted", METRIC_SOURCE_STATUS, "{\"write_drain_timeouts\":2}",
+	  "# TYPE pathd_write_drain_timeouts_total counter\npathd_write_drain_timeouts_total 2\n" },
 	{ "nothing to tell", METRIC_SOURCE_LOGIN_FAILURES, "{\"login_failures\":[]}", NULL },
 	{ "parts of a second", METRIC_SOURCE_MAPS,
 	  "{\"maps\":[{\"name\":\"a\",\"stats\":{\"longest_ms\":1250}}]}",
