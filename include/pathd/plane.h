@@ -443,6 +443,7 @@ struct plane_ops {
 
 	/**
 	 * Optional: the plane holds lost writes until session_proven(), however long that takes.
+	 * If the engine's no-path policy fails them first, it holds all new writes to the map instead.
 	 * Units that lost writes with the session's last connection; valid from session_down() to
 	 * the next attach. Returns how many there are, of which @max (up to PLANE_LOST_MAX) are filled.
 	 * Of more than that any unit may be one.
@@ -533,6 +534,11 @@ struct plane_ops {
 	/** The WWID of the map that was there before open() and has this unit's disk; "": none has. */
 	void (*unit_map)(struct plane *plane, uint32_t session_id, uint64_t lun,
 			 char identity[PLANE_NAME_MAX]);
+	/**
+	 * Is the LUN's disk in a map that cannot send I/O, because each of its paths is failed or belongs
+	 * to a session that is down? Also covers maps that existed before open() and are not published.
+	 */
+	bool (*unit_stalled)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** How many have the map open now? map_clients() follows, with the same number, too. */
 	void (*map_look)(struct plane *plane, uint32_t map_id);
 	/**

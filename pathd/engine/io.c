@@ -153,7 +153,7 @@ static void start(struct worker *worker, struct io *io)
 		io_finish(worker, io, map->refusal);
 		return;
 	}
-	if (!list_empty(&map->ordered)) {
+	if (!list_empty(&map->ordered) || !list_empty(&map->undrained)) {
 		if (!io->ordered && order_conflicts(map, io))
 			order_add(io);
 		if (io->ordered && !order_allows(io)) {

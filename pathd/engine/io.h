@@ -150,10 +150,12 @@ bool order_allows(const struct io *io);
 bool order_conflicts(const struct engine_map *map, const struct io *io);
 /** Start what has become free. */
 void order_run(struct worker *worker, struct engine_map *map);
-/** @io may not start: it waits in map->ordered. */
+/** @io may not start: it waits in map->ordered, or fails if the no-path timeout has expired. */
 void order_hold(struct worker *worker, struct io *io);
-/** End all that is held. */
+/** Fails all held I/O. If a failed write is unacknowledged, new writes wait for order_proven(). */
 void order_fail(struct worker *worker, struct engine_map *map, int error);
+/** Frees the records that order_fail() has left in a map that is being removed. */
+void order_clear(struct engine_map *map);
 /** What was lost with this nexus and those before it is over; @lun: NULL: of all units. */
 void order_proven(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		  uint32_t nexus, const uint64_t *lun);

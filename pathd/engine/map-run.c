@@ -59,6 +59,7 @@ void map_settle(struct worker *worker, struct engine_map *map)
 	timers_release(&worker->timers, &map->no_path.timer);
 	timers_release(&worker->timers, &map->service.accept_timer);
 	free_paths(map);
+	order_clear(map);
 	map->grave.free = give_back;
 	worker_bury(worker, &map->grave);
 }

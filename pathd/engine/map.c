@@ -216,6 +216,7 @@ static struct engine_map *new_map(const struct plane *plane, const struct plane_
 	list_init(&map->waiting);
 	list_init(&map->waiting_node);
 	list_init(&map->ordered);
+	list_init(&map->undrained);
 	list_init(&map->service.clients);
 	list_init(&map->service.full_node);
 	map->names = names_of(config);

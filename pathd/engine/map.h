@@ -164,7 +164,8 @@ struct engine_map {
 	struct list waiting;        /* struct io; first come, first served */
 	struct list waiting_node;   /* in worker->waiting_maps */
 	struct list ordered;        /* struct io by sequence; see order.c */
-	uint32_t held;              /* of these, not started */
+	struct list undrained;      /* struct undrained_write; see order.c */
+	uint32_t held;              /* of ->ordered, not started */
 	bool quiet;                 /* nothing is sent: a barrier waits for what is on its way */
 	struct map_service service;
 	struct dsm_retries retries;

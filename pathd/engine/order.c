@@ -6,10 +6,59 @@
  * goes for a write whose client is gone: nobody waits for its end before writing there again.
  */
 #include <errno.h>
+#include <stdlib.h>
 
 #include "engine.h"
 #include "io.h"
 #include "map.h"
+
+/*
+ * An unacknowledged write that was failed to its client, but that the target may still execute. All
+ * writes to the map wait until its session is drained, so one record per session and LUN is enough.
+ */
+struct undrained_write {
+	struct list node; /* in map->undrained */
+	struct io_proof drain;
+};
+
+static bool awaits_drain(const struct engine_map *map, const struct io *io)
+{
+	return !list_empty(&map->undrained) && io_changes_data(io);
+}
+
+/* Returns false if out of memory. */
+static bool record_undrained(struct engine_map *map, const struct io_proof *drain)
+{
+	struct undrained_write *write;
+
+	list_for_each(write, &map->undrained, node) {
+		if (write->drain.session_id != drain->session_id || write->drain.lun != drain->lun)
+			continue;
+		if (write->drain.nexus < drain->nexus)
+			write->drain = *drain;
+		return true;
+	}
+	write = malloc(sizeof(*write));
+	if (!write)
+		return false;
+	write->drain = *drain;
+	list_append(&map->undrained, &write->node);
+	return true;
+}
+
+static void free_undrained(struct undrained_write *write)
+{
+	list_remove(&write->node);
+	free(write);
+}
+
+void order_clear(struct engine_map *map)
+{
+	struct undrained_write *write, *next;
+
+	list_for_each_safe(write, next, &map->undrained, node)
+		free_undrained(write);
+}
 
 static bool overlaps(const struct io *a, const struct io *b)
 {
@@ -41,14 +90,14 @@ bool order_conflicts(const struct engine_map *map, const struct io *io)
 		if (overlaps(other, io))
 			return true;
 	}
-	return false;
+	return awaits_drain(map, io);
 }
 
 bool order_allows(const struct io *io)
 {
 	const struct io *other;
 
-	if (io->proof.pending)
+	if (io->proof.pending || awaits_drain(io->map, io))
 		return false;
 	list_for_each(other, &io->map->ordered, order_node) {
 		if (other == io)
@@ -64,17 +113,22 @@ void order_hold(struct worker *worker, struct io *io)
 	io->state = IO_HELD;
 	io->at_ms = worker->clock.now_ms;
 	io->map->held++;
+	if (io->map->no_path.expired)
+		order_fail(worker, io->map, EIO);
 }
 
 /* For as long as a barrier is out for any of them. */
 static void settle_quiet(struct worker *worker, struct engine_map *map)
 {
 	const bool before = map->quiet;
+	const struct undrained_write *write;
 	const struct io *io;
 
 	map->quiet = false;
 	list_for_each(io, &map->ordered, order_node)
 		map->quiet |= io->proof.pending && io->proof.barrier;
+	list_for_each(write, &map->undrained, node)
+		map->quiet |= write->drain.barrier;
 	if (before && !map->quiet)
 		map_wake(worker, map);
 }
@@ -82,8 +136,13 @@ static void settle_quiet(struct worker *worker, struct engine_map *map)
 void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		   uint64_t lun, bool out)
 {
+	struct undrained_write *write;
 	struct io *io;
 
+	list_for_each(write, &map->undrained, node) {
+		if (write->drain.session_id == session_id && write->drain.lun == lun)
+			write->drain.barrier = out;
+	}
 	list_for_each(io, &map->ordered, order_node) {
 		if (io->proof.pending && io->proof.session_id == session_id && io->proof.lun == lun)
 			io->proof.barrier = out;
@@ -116,14 +175,24 @@ void order_run(struct worker *worker, struct engine_map *map)
 	}
 }
 
+static bool is_drained(const struct io_proof *drain, uint32_t session_id, uint32_t nexus,
+		       const uint64_t *lun)
+{
+	return drain->session_id == session_id && drain->nexus <= nexus && (!lun || drain->lun == *lun);
+}
+
 void order_proven(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		  uint32_t nexus, const uint64_t *lun)
 {
+	struct undrained_write *write, *next;
 	struct io *io;
 
+	list_for_each_safe(write, next, &map->undrained, node) {
+		if (is_drained(&write->drain, session_id, nexus, lun))
+			free_undrained(write);
+	}
 	list_for_each(io, &map->ordered, order_node) {
-		if (io->proof.pending && io->proof.session_id == session_id &&
-		    io->proof.nexus <= nexus && (!lun || io->proof.lun == *lun))
+		if (io->proof.pending && is_drained(&io->proof, session_id, nexus, lun))
 			io->proof.pending = false;
 	}
 	settle_quiet(worker, map);
@@ -137,16 +206,14 @@ void order_fail(struct worker *worker, struct engine_map *map, int error)
 
 	list_init(&failed);
 	list_for_each_safe(io, after, &map->ordered, order_node) {
-		/*
-		 * A lost write that may still be carried out is not over, whoever waits for it: what
-		 * its client does after the error must not be overtaken by it. Where the map takes
-		 * nothing any more, there is nothing to overtake.
-		 */
-		if (io->state == IO_HELD && (!io->proof.pending || map->refusal)) {
-			map->held--;
-			io->state = IO_IDLE;
-			list_append(&failed, &io->node);
-		}
+		if (io->state != IO_HELD)
+			continue;
+		/* Without a record, only holding the write protects later ones, if the map accepts any. */
+		if (io->proof.pending && !record_undrained(map, &io->proof) && !map->refusal)
+			continue;
+		map->held--;
+		io->state = IO_IDLE;
+		list_append(&failed, &io->node);
 	}
 	while (!list_empty(&failed)) {
 		io = list_first(&failed, struct io, node);

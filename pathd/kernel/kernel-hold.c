@@ -57,17 +57,24 @@ static uint64_t now_ms(const struct plane *plane)
 }
 
 /* Below a map its writes tell; a disk that is used as it is may always have some. */
-static bool may_have_lost(struct plane *plane, const struct kernel_session *session, uint64_t lun)
+static bool may_have_lost(struct plane *plane, const struct kernel_session *session, uint64_t lun,
+			  bool adopted)
 {
 	struct disk disk;
 
 	if (!disks_find(plane->disks, &session->port, lun, &disk) || disk.device == 0)
 		return false;
+	/*
+	 * If the outage began before this daemon started, the map may have queued or failed the writes
+	 * already. sysfs does not count those as in flight.
+	 */
+	if (adopted && dm_maps_stalled(plane->kernel_maps, disk.device, NULL, NULL))
+		return true;
 	return session->mapped ? dm_maps_may_write("", disk.device) :
 				 dm_maps_device_held(plane->kernel_maps, disk.device);
 }
 
-static void note_lost(struct plane *plane, struct kernel_session *session)
+static void note_lost(struct plane *plane, struct kernel_session *session, bool adopted)
 {
 	const size_t count = disks_luns(plane->disks, &session->port, NULL, 0);
 	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
@@ -81,7 +88,7 @@ static void note_lost(struct plane *plane, struct kernel_session *session)
 	}
 	disks_luns(plane->disks, &session->port, luns, count);
 	for (size_t i = 0; i < count && session->lost_count <= PLANE_LOST_MAX; i++) {
-		if (!may_have_lost(plane, session, luns[i]))
+		if (!may_have_lost(plane, session, luns[i], adopted))
 			continue;
 		if (session->lost_count < PLANE_LOST_MAX)
 			session->lost[session->lost_count] = luns[i];
@@ -230,11 +237,12 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s)
 {
+	const bool adopted = kernel_s == 0;
 	const uint64_t now = now_ms(plane);
 
 	if (!session->has_port || session->kind != PLANE_FOUND_ISCSI)
 		return;
-	note_lost(plane, session);
+	note_lost(plane, session, adopted);
 	session->holds = true;
 	if (session->lost_count == 0) {
 		kernel_hold_end(plane, session);

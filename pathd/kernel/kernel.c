@@ -164,6 +164,7 @@ const struct plane_ops plane_kernel = {
 	.map_found = kernel_map_found,
 	.map_found_table = kernel_map_found_table,
 	.unit_map = kernel_unit_map,
+	.unit_stalled = kernel_unit_stalled,
 	.map_give_up = kernel_map_give_up,
 	.map_look = kernel_map_look,
 	.check_disks = kernel_check_disks,

@@ -312,6 +312,7 @@ bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t 
 			    bool *read_only);
 void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX]);
+bool kernel_unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_map_look(struct plane *plane, uint32_t map_id);
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,

@@ -110,6 +110,13 @@ bool dm_maps_have(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t de
 /** Does the map's table in the kernel name the device? */
 bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t device);
 
+/**
+ * dm_maps_stalled - is @device in a loaded table without an active path?
+ * @is_down: optional; returns true for a device that cannot take I/O even if its path is active
+ */
+bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
+		     bool (*is_down)(void *owner, dev_t device), void *owner);
+
 /** Is it in use by itself: mounted, swap space, below LVM? Reads /proc. */
 bool dm_maps_device_held(const struct dm_maps *maps, dev_t device);
 

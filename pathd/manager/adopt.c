@@ -125,6 +125,7 @@ static void take_over(struct session *session, const struct plane_found *found, 
 		*link->negotiated = found->negotiated;
 	if (!found->running) {
 		proof_begin(session, number);
+		drain_on_adoption(session);
 		session_connect(session, true);
 		return;
 	}

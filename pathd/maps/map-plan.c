@@ -184,7 +184,7 @@ static void fill_paths(const struct map *map, struct map_table *table)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map) {
-		const bool usable = is_usable(path);
+		const bool usable = !map->awaits_drain && is_usable(path);
 
 		if (path->group == POLICY_GROUP_NONE || !path->nexus->wanted)
 			continue;

@@ -352,7 +352,7 @@ static void count_again(struct map *map, size_t usable)
 static void follow_state(struct map *map)
 {
 	const enum manager_map_state before = map->state;
-	const size_t usable = map_usable(map, NULL);
+	const size_t usable = map->awaits_drain ? 0 : map_usable(map, NULL);
 	char text[FAULT_TEXT_MAX];
 	char count[64];
 

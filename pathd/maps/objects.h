@@ -306,6 +306,7 @@ struct map {
 	enum manager_map_state state;
 	uint64_t since_us;
 	bool starved;
+	bool awaits_drain; /* no path may be enabled; see sessions/write-drain-outage.c */
 	uint32_t spared_ms; /* added to the timeout while no path is usable: a reload has shortened it meanwhile */
 	bool no_queueing; /* by command, until the map is removed: as no-path = fail */
 	bool expired;

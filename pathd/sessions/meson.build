@@ -12,6 +12,7 @@ sessions_lib = static_library(
     'proof-recall.c',
     'proof-unasked.c',
     'proof.c',
+    'write-drain-outage.c',
     'former.c',
     'ipsec-commands.c',
     'ipsec-keys.c',

@@ -223,6 +223,7 @@ void proof_here(struct session *session, int fd, const struct iscsi_negotiated *
 
 	/* Somebody may not have waited for it; this login is the same nexus, and ended that. */
 	proof_elsewhere_stop(session->proof);
+	session->proof->logged_in = true;
 	elsewhere->ways[0] = way_of(session);
 	elsewhere->count = elsewhere->next = 1;
 	ask(session->proof, fd, negotiated);

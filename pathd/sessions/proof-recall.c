@@ -269,7 +269,10 @@ bool proofs_reconcile_next(struct manager *manager)
 	record = map->record;
 	if (map->port_switch)
 		map->port_switch->writes_lost = has_lost_writes(map);
+	map->awaits_drain = drains_block_map(map);
 	map_reconcile(map, may_open(map));
+	if (record->map && record->map->state == MANAGER_MAP_FAILING)
+		drains_release_map(record->map);
 	if (record->map && record->map->published)
 		unasked_on_open(manager, record);
 	return true;

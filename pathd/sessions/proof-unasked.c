@@ -2,7 +2,7 @@
 /*
  * A nexus of a daemon that was killed may have had more units than it shows now: its controller is taking
  * over, or they are not wanted any more. Nobody can be asked about these, so their maps wait until
- * reinstate-timeout after the start, and an event tells when they open. One that comes later is as any other.
+ * reinstate-timeout after the session has listed its LUNs, and an event tells when they open. One that comes later is as any other.
  */
 #include "proof.h"
 
@@ -32,18 +32,23 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
+static void restart_timer(struct manager *manager)
+{
+	if (!manager->unasked_timer &&
+	    timer_new(manager->setup.event, on_timer, manager, &manager->unasked_timer, NULL) < 0) {
+		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
+		return;
+	}
+	timer_set(manager->unasked_timer,
+		  manager_now_ms(manager) + manager->setup.config->session.reinstate_timeout_ms);
+}
+
 void unasked_begin(struct manager *manager)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
 		record->recall = MAP_RECALL_DUE;
-	if (timer_new(manager->setup.event, on_timer, manager, &manager->unasked_timer, NULL) < 0) {
-		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
-		return;
-	}
-	timer_set(manager->unasked_timer,
-		  manager_now_ms(manager) + manager->setup.config->session.reinstate_timeout_ms);
 }
 
 void unasked_end(struct manager *manager)
@@ -79,8 +84,10 @@ void unasked_note(const struct proof *proof, struct map_record *record)
 	if (record->recall != MAP_RECALL_DUE || proof->never_listed ||
 	    !map_record_knows(record, proof->row.target_name))
 		return;
-	if (record->map ? !was_asked(proof, record->map) : proof->manager->unasked_timer != NULL)
-		record->recall = MAP_RECALL_UNASKED;
+	if (record->map && was_asked(proof, record->map))
+		return;
+	record->recall = MAP_RECALL_UNASKED;
+	restart_timer(proof->manager);
 }
 
 /* ---- who waits ---- */

@@ -2,7 +2,8 @@
 /*
  * Writes that were lost with a nexus may still be carried out, and must not land on newer data. The
  * plane holds them until each unit has told that everything older is over: on the session itself
- * when it is back, or through another portal of its group. Time counts only while nobody answers.
+ * when it is back, or through another portal of its group. reinstate-timeout runs only while the portal
+ * group does not respond and another path is usable.
  */
 #include "proof.h"
 
@@ -82,8 +83,8 @@ void proof_unit_over(struct proof *proof, struct proof_unit *unit, bool proven)
 		tell_plane(proof, &unit->lun);
 	if (proven && path)
 		silence_on_proof(proof->session, path->map);
-	if (proof->recalled && path)
-		map_touch(path->map);
+	if (proof->recalled || unit->blocks_map)
+		map_touch(drain_map(proof, unit));
 }
 
 static void stop_asking(struct proof *proof)
@@ -94,6 +95,7 @@ static void stop_asking(struct proof *proof)
 	proof_elsewhere_stop(proof);
 	proof->reinstated = false;
 	proof->slow = false;
+	proof->logged_in = false;
 	for (size_t i = 0; i < proof->count; i++)
 		if (proof->units[i].task)
 			task_orphan(take(proof->units[i].task));
@@ -224,19 +226,37 @@ static void set_timer(const struct proof *proof)
 	timer_set(proof->timer, manager_now_ms(proof->manager) + part_ms);
 }
 
+/* The result of one timer tick, over all LUNs. */
+struct tick {
+	bool running; /* the timeout is not paused for at least one LUN */
+	bool resumed; /* a path has become usable since the previous tick */
+	bool late;    /* the portal group responds, but limit_ms() has expired */
+};
+
 /*
- * Another part of the time is over. Returns true when all of it is, or (@late) somebody answers, but not
- * what was asked. @unit: as of somebody_answers(), waited for @since_ms
+ * Counts one part of the timeout. Returns true if the drain has timed out.
+ * @unit: NULL for the list of LUNs, as in somebody_answers()
  */
-static bool count(const struct proof *proof, const struct proof_unit *unit, uint64_t since_ms,
-		  unsigned int *silent, bool *late)
+static bool count(struct proof *proof, struct proof_unit *unit, struct tick *tick)
 {
-	*silent = somebody_answers(proof, unit) ? 0 : *silent + 1;
+	struct manager *manager = proof->manager;
+	unsigned int *silent = unit ? &unit->silent : &proof->silent;
+	uint64_t *since_ms = unit ? &unit->since_ms : &proof->since_ms;
+	bool *paused = unit ? &unit->paused : &proof->paused;
+	const bool was_paused = *paused;
+
+	*paused = drain_is_paused(proof, unit);
+	tick->running |= !*paused;
+	tick->resumed |= was_paused && !*paused;
+	*silent = *paused || was_paused || somebody_answers(proof, unit) ? 0 : *silent + 1;
 	if (*silent >= PARTS)
 		return true;
-	if (manager_now_ms(proof->manager) - since_ms < limit_ms(proof->manager))
+	/* The kernel's limit for holding I/O cannot be paused. */
+	if (*paused && (manager->setup.plane_ops->holds_lost_ms == 0 || proof->released))
+		*since_ms = manager_now_ms(manager);
+	if (manager_now_ms(manager) - *since_ms < limit_ms(manager))
 		return false;
-	*late = true;
+	tick->late = true;
 	return true;
 }
 
@@ -246,25 +266,35 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct session *session = proof->session;
 	/* It waits for the proof, to log in or to end. */
 	const bool waits = session && (proof_elsewhere_runs(proof) || !session->nexus.wanted);
+	const struct proof_unit *unanswered = NULL;
+	struct tick tick = { 0 };
 	bool given_up = false;
-	bool late = false;
 
+	drain_release(proof);
 	for (size_t i = 0; i < proof->count; i++) {
 		struct proof_unit *unit = &proof->units[i];
 
 		if (unit->barrier_ms != 0 &&
 		    manager_now_ms(proof->manager) - unit->barrier_ms >= QUIET_MS)
 			proof_unit_barrier(proof, unit, false);
-		if (unit->over || !count(proof, unit, unit->since_ms, &unit->silent, &late))
+		if (unit->over)
 			continue;
-		given_up = true;
-		proof_unit_over(proof, unit, false);
+		if (count(proof, unit, &tick)) {
+			given_up = true;
+			proof_unit_over(proof, unit, false);
+		} else if (unit->silent > 0) {
+			unanswered = unit;
+		}
 	}
-	if (!proof->complete && count(proof, NULL, proof->since_ms, &proof->silent, &late))
+	if (!proof->complete && count(proof, NULL, &tick))
 		given_up = proof->complete = proof->never_listed = true;
 	if (given_up)
-		tell_given_up(proof, late);
+		tell_given_up(proof, tick.late);
 	if (proof_check(proof)) {
+		if (!tick.running)
+			proof->since_ms = manager_now_ms(proof->manager);
+		if (unanswered)
+			drain_check_paths(proof, unanswered);
 		tell_long(proof);
 		set_timer(proof);
 		if (proof->recalled && proof->complete)
@@ -273,6 +303,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		if (++proof->elsewhere.parts == PARTS && proof->elsewhere.barrier &&
 		    session->nexus.wanted && !session_kept_by_plane(session))
 			session_connect(session, false);
+		else if (tick.resumed && session)
+			drain_reconnect(session);
 	} else if (waits) {
 		session_on_proof(session);
 	}
@@ -316,10 +348,35 @@ int proof_add_unit(struct proof *proof, uint64_t lun, uint32_t block_bytes, uint
 /* It has lost writes again, or for the first time. */
 static int add_lost(struct proof *proof, uint64_t lun)
 {
+	const struct manager *manager = proof->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
 	const struct path *path = path_at(&proof->session->nexus, lun);
+	const int code = proof_add_unit(proof, lun, path ? path->dsm.unit.geometry.block_bytes : 0,
+					path ? path->id : 0);
+	struct proof_unit *unit = proof_unit_at(proof, lun);
 
-	return proof_add_unit(proof, lun, path ? path->dsm.unit.geometry.block_bytes : 0,
-			      path ? path->id : 0);
+	if (code < 0)
+		return code;
+	if (path && path->map)
+		strcpy(unit->wwid, path->map->record->stored.wwid);
+	else if (ops->unit_map)
+		ops->unit_map(manager->plane, proof->session_id, lun, unit->wwid);
+	return 0;
+}
+
+/* A session that was already down when it was adopted has disks, but no paths yet. */
+static int add_adopted_luns(struct proof *proof)
+{
+	const struct manager *manager = proof->manager;
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	const size_t max = ops->nexus_luns(manager->plane, proof->session_id, NULL, 0);
+	cleanup(freep) uint64_t *luns = calloc(max + 1, sizeof(*luns));
+	const size_t count = luns ? ops->nexus_luns(manager->plane, proof->session_id, luns, max) : 0;
+	int code = luns ? 0 : -ENOMEM;
+
+	for (size_t i = 0; i < MIN_OF(count, max) && code == 0; i++)
+		code = add_lost(proof, luns[i]);
+	return code;
 }
 
 static int add_units(struct proof *proof, const uint64_t *luns, size_t count)
@@ -331,6 +388,9 @@ static int add_units(struct proof *proof, const uint64_t *luns, size_t count)
 		code = add_lost(proof, luns[i]);
 	if (count <= PLANE_LOST_MAX)
 		return code;
+	if (code == 0 && session_kept_by_plane(proof->session) &&
+	    list_empty(&proof->session->nexus.paths))
+		return add_adopted_luns(proof);
 	list_for_each(path, &proof->session->nexus.paths, node)
 		if (code == 0 && path->map)
 			code = add_lost(proof, path->lun);
@@ -449,8 +509,10 @@ void proof_on_login(struct session *session)
 
 void proof_on_login_failure(struct session *session, bool slow)
 {
-	if (session->proof)
-		session->proof->slow = slow;
+	if (!session->proof)
+		return;
+	session->proof->slow = slow;
+	session->proof->logged_in = false;
 }
 
 void proof_on_path(struct path *path)

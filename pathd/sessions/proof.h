@@ -19,6 +19,9 @@ struct proof_unit {
 	uint64_t since_ms;    /* it is waited for */
 	uint64_t barrier_ms;  /* since when one is out, and the plane sends nothing; 0: none, or too long */
 	unsigned int silent;  /* looks in a row that found nobody who could tell */
+	bool paused;          /* at the last tick, no path could have taken a write */
+	bool blocks_map;      /* kernel data plane: the map's paths stay disabled until ->over */
+	char wwid[STORE_WWID_SIZE]; /* of the LUN's map; "": none, or not known */
 };
 
 /** Where a login can ask: a portal, and the interface to leave by, as in struct login_plan. */
@@ -47,12 +50,15 @@ struct proof {
 	uint32_t portal_group;   /* that these were in: a tag, or STORE_GROUP_… */
 	bool reinstated;         /* the session is in again as the same nexus */
 	bool slow;               /* so was the last login that failed: somebody is there */
+	bool logged_in;          /* the last login at its own portal succeeded, to send the barriers only */
+	bool released;           /* kernel data plane: the held I/O was returned to the blocked maps */
 	uint64_t since_ms;
 	bool told;               /* that it takes long */
 	bool recalled;           /* an earlier daemon lost them */
 	struct store_isid row;   /* that it keeps in the state database while no session does */
 	bool complete;           /* ->units are all that there are; a recalled one learns them */
 	unsigned int silent;     /* until then: as of a unit */
+	bool paused;             /* likewise */
 	bool never_listed;       /* time made it complete, and an event has said so */
 	sd_event_source *timer;
 	struct proof_elsewhere elsewhere;
@@ -84,6 +90,25 @@ bool proof_check(struct proof *proof);
 int proof_add_unit(struct proof *proof, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
 /** One for a nexus that an earlier daemon left open. Returns 0 or -ENOMEM. */
 int proof_recall(struct manager *manager, const struct store_open_nexus *nexus);
+
+/* write-drain-outage.c */
+/** The map of @unit's LUN, or NULL. */
+struct map *drain_map(const struct proof *proof, const struct proof_unit *unit);
+/**
+ * Is reinstate-timeout paused, because no path could take a write to the LUN?
+ * @unit: NULL after a crash, while the session's LUNs are not known
+ */
+bool drain_is_paused(const struct proof *proof, const struct proof_unit *unit);
+/** Sends a check on each usable path of @unit's map, so that a failed idle path is detected. */
+void drain_check_paths(const struct proof *proof, const struct proof_unit *unit);
+/** Starts the session's next login now, without the reconnect backoff. */
+void drain_reconnect(struct session *session);
+/** Kernel data plane: blocks the maps that have no path, and releases the held I/O if all are blocked. */
+void drain_release(struct proof *proof);
+/** Calls drain_release() for each drain that holds writes of @map. */
+void drains_release_map(const struct map *map);
+/** Must the paths of @map stay disabled? */
+bool drains_block_map(const struct map *map);
 
 /* proof-recall.c */
 /** Some of what a recalled proof is for may be over: maps that waited for it look again. */

@@ -292,6 +292,10 @@ void proof_on_unheld(const struct session *session, const struct fault *fault);
 void proof_leave(struct session *session);
 void proofs_free(struct manager *manager);
 
+/* write-drain-outage.c */
+/** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
+void drain_on_adoption(struct session *session);
+
 /* proof-recall.c */
 /** May writes of it land after this daemon's end? Then its nexus is on disk before it logs in. */
 bool session_leaves_writes(const struct session *session);

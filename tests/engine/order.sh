@@ -35,14 +35,14 @@ check "and goes when the nexus was reinstated" "$result $ms" \
 	test "$result" = ok -a "${ms:-99999}" -lt 20000
 stop_engine "reinstatement"
 
-# Nor is it answered with an error before: its late arrival must not overtake what comes next.
+# The no-path policy applies to a held write too. test-order.c checks that later writes wait for the drain.
 proxy p0 pass >/dev/null
 # shellcheck disable=SC2034
 engine_ports=("${proxy_ports[0]}")
-start_engine --no-path-timeout fail --path-timeout 300 --reinstate-timeout 3000 --stay-down || exit 1
+start_engine --no-path-timeout fail --path-timeout 300 --reinstate-timeout 600000 --stay-down || exit 1
 proxy p0 blackhole >/dev/null
 read -r result error ms < <(PATHD_NBD_SOCKET=$engine_socket timeout 30 "$build/tests/engine/nbd-one" write)
-check "without a path, its error waits as long" "$result $error $ms" \
-	test "$result $error" = "errno 5" -a "${ms:-0}" -ge 3000 -a "${ms:-99999}" -lt 15000
+check "without a path, it fails before reinstate-timeout" "$result $error $ms" \
+	test "$result $error" = "errno 5"
 stop_engine "error"
 finish

@@ -479,6 +479,24 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 	return NULL;
 }
 
+bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
+		     bool (*is_down)(void *owner, dev_t device), void *owner)
+{
+	const struct dm_map *map;
+
+	list_for_each(map, &maps->all, node) {
+		const struct dm_table *table = map->kernel.table;
+
+		if (!names(table, device))
+			continue;
+		for (size_t i = 0; i < table->path_count; i++)
+			if (table->paths[i].active && !(is_down && is_down(owner, table->paths[i].device)))
+				return false;
+		return true;
+	}
+	return false;
+}
+
 static bool is_device(void *owner, dev_t device)
 {
 	return *(const dev_t *)owner == device;

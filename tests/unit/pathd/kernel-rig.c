@@ -426,6 +426,12 @@ bool dm_maps_may_write(const char *root, dev_t device)
 	return the_rig->disks[device - 1].writes;
 }
 
+bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
+		     bool (*is_down)(void *owner, dev_t device), void *owner)
+{
+	return the_rig->disks[device - 1].stalled;
+}
+
 bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 {
 	return the_rig->disks[device - 1].held;

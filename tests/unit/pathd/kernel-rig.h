@@ -26,6 +26,7 @@ struct rig_disk {
 	bool held;   /* by somebody else: it gets into no table */
 	int opens;   /* what disks_check_free() says */
 	bool writes; /* what dm_maps_may_write() says */
+	bool stalled; /* the result of dm_maps_stalled() */
 	struct disk disk;
 };
 

@@ -386,9 +386,23 @@ static void unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 
 	identity[0] = '\0';
 	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
-		for (size_t i = 0; was_left(map) && i < map->path_count; i++)
-			if (map->paths[i].session_id == session_id && map->paths[i].lun == lun)
+		for (size_t i = 0; was_left(map) && i < map->path_count + map->idle_count; i++) {
+			const struct plane_path *path =
+				i < map->path_count ? &map->paths[i] : &map->idle_paths[i - map->path_count];
+
+			if (path->session_id == session_id && path->lun == lun)
 				snprintf(identity, PLANE_NAME_MAX, "%s", map->identity);
+		}
+}
+
+static bool unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
+{
+	const struct rig_map *map = rig_map(the_rig, NULL);
+
+	for (size_t i = 0; map && i < map->path_count; i++)
+		if (the_rig->sessions[map->paths[i].session_id].nexus != 0)
+			return false;
+	return map != NULL;
 }
 
 static void map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
@@ -490,4 +504,5 @@ void rig_make_kernel_plane(struct rig *rig)
 	rig->ops.map_found = map_found;
 	rig->ops.map_found_table = map_found_table;
 	rig->ops.unit_map = unit_map;
+	rig->ops.unit_stalled = unit_stalled;
 }

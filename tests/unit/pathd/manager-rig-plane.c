@@ -523,7 +523,7 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 		if (path->usable)
 			map->paths[map->path_count++] = *path;
 		else
-			map->idle_count++;
+			map->idle_paths[map->idle_count++] = *path;
 	}
 	return 0;
 }

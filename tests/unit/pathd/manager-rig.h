@@ -177,6 +177,7 @@ struct rig_map {
 	size_t path_count; /* usable ones */
 	struct plane_path paths[RIG_PATHS];
 	size_t idle_count; /* listed, not usable */
+	struct plane_path idle_paths[RIG_PATHS];
 };
 
 struct rig {

@@ -150,6 +150,7 @@ foreach name : [
   'manager-crash',
   'manager-doubts',
   'manager-duplicates',
+  'manager-drain',
   'manager-ipsec',
   'manager-kernel',
   'manager-known',

@@ -982,6 +982,23 @@ static void a_session_that_waits_for_a_login_has_its_disks(void **state)
 	rig_heard(&rig, "attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
 }
 
+/* Writes that dm-multipath has queued or failed are not counted as in flight. */
+static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(void **state)
+{
+	uint64_t lun = 0;
+
+	plane_kernel.found(rig.plane, remember, &rig);
+	rig_disk(&rig, 0, 1, 5, SECTORS);
+	rig.disks[0].stalled = true;
+	rig.given_paths[0][0].device = rig.disks[0].disk.device;
+	rig.given[0].path_count = 1;
+	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
+	rig.log[0] = '\0';
+	assert_true(plane_kernel.unit_stalled(rig.plane, 1, 5));
+	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 1);
+	assert_int_equal(lun, 5);
+}
+
 static void disks_that_are_used_as_they_are_stay_so(void **state)
 {
 	plane_kernel.found(rig.plane, remember, &rig);
@@ -1258,6 +1275,7 @@ int main(void)
 		FOUND(a_running_session_is_adopted_without_a_login),
 		FOUND(disks_of_a_map_of_before_get_new_requests),
 		FOUND(a_session_that_waits_for_a_login_has_its_disks),
+		FOUND(a_failed_session_is_drained_after_adoption_if_its_map_has_no_path),
 		FOUND(disks_that_are_used_as_they_are_stay_so),
 		FOUND(the_io_of_disks_that_are_used_as_they_are_has_its_own_time),
 		FOUND(a_port_of_another_transport_is_adopted),

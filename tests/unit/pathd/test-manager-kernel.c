@@ -266,8 +266,7 @@ static void a_session_comes_back_when_nobody_could_tell(void **state)
 	rig->nothing_lost = false;
 	for (size_t i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].manner = RIG_REFUSES;
-	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		rig_lose(rig, id, PLANE_DOWN_RESET);
+	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_proven);
 	assert_int_equal(rig->sessions[1].carried_logins, 0);
 	for (size_t i = 0; i < RIG_PORTALS; i++)

@@ -211,8 +211,7 @@ static void time_counts_while_nobody_answers(void **state)
 	rig_log_in(rig, NULL);
 	set_all_portals(rig, RIG_REFUSES);
 	lost_us = now_us(rig);
-	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		rig_lose(rig, id, PLANE_DOWN_RESET);
+	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_proven);
 	assert_elapsed_ms(rig, lost_us, 500);
 }

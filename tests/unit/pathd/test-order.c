@@ -24,6 +24,7 @@ static int set_up(void **state)
 	list_init(&worker.waiting_maps);
 	map = (struct engine_map){ 0 };
 	list_init(&map.ordered);
+	list_init(&map.undrained);
 	list_init(&map.waiting);
 	list_init(&map.waiting_node);
 	return 0;
@@ -86,12 +87,83 @@ static void a_lost_write_is_over_before_its_client_hears_an_error(void **state)
 	assert_true(list_empty(&map.ordered));
 }
 
+static const struct io_proof unacknowledged = { .pending = true, .session_id = 1, .nexus = 2, .lun = 5 };
+
+/* Submits @io, which stores its result in @error. */
+static void submit(struct io *io, enum io_kind kind, uint64_t lba, int *error)
+{
+	*io = (struct io){
+		.order = { .kind = kind, .lba = lba, .blocks = 8 },
+		.done = on_done,
+		.owner = error,
+	};
+	io_start(&worker, &map, io);
+}
+
+static void fail_unacknowledged_write(bool expired_first)
+{
+	struct io lost;
+	int error = 0;
+
+	map.no_path.expired = expired_first;
+	submit(&lost, IO_WRITE, 0, &error);
+	lost.proof = unacknowledged;
+	order_add(&lost);
+	io_run_fresh(&worker);
+	if (!expired_first) {
+		assert_int_equal(lost.state, IO_HELD);
+		map.no_path.expired = true;
+		order_fail(&worker, &map, EIO);
+	}
+	assert_int_equal(error, EIO);
+	assert_int_equal(map.held, 0);
+}
+
+static void new_writes_wait_for_the_drain_of_a_failed_write(void **state)
+{
+	const uint64_t other_lun = unacknowledged.lun + 1;
+	struct io write, read;
+	int error = 0;
+
+	fail_unacknowledged_write(false);
+	map.no_path.expired = false;
+	submit(&write, IO_WRITE, 1000, &error);
+	submit(&read, IO_READ, 0, &error);
+	io_run_fresh(&worker);
+	assert_int_equal(read.state, IO_WAITING);
+	order_proven(&worker, &map, 2, 2, NULL);
+	order_proven(&worker, &map, 1, 1, NULL);
+	order_proven(&worker, &map, 1, 2, &other_lun);
+	assert_int_equal(write.state, IO_HELD);
+	order_barrier(&worker, &map, 1, unacknowledged.lun, true);
+	assert_true(map.quiet);
+	order_proven(&worker, &map, 1, 2, &unacknowledged.lun);
+	assert_int_equal(write.state, IO_FRESH);
+	assert_false(map.quiet);
+	assert_int_equal(error, 0);
+}
+
+static void writes_fail_immediately_after_the_no_path_timeout(void **state)
+{
+	struct io write;
+	int error = 0;
+
+	fail_unacknowledged_write(true);
+	submit(&write, IO_WRITE, 0, &error);
+	io_run_fresh(&worker);
+	assert_int_equal(error, EIO);
+	assert_false(list_empty(&map.undrained));
+	order_clear(&map);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_long_proof_leaves_time_for_retries, set_up),
 		cmocka_unit_test_setup(a_lost_write_is_over_before_its_client_hears_an_error,
 				       set_up),
+		cmocka_unit_test_setup(new_writes_wait_for_the_drain_of_a_failed_write, set_up),
+		cmocka_unit_test_setup(writes_fail_immediately_after_the_no_path_timeout, set_up),
 	};
 
 	return cmocka_run_group_tests_name("order", tests, NULL, NULL);

@@ -220,6 +220,7 @@ static void open_map(struct engine_map *map)
 	list_init(&map->waiting);
 	list_init(&map->waiting_node);
 	list_init(&map->ordered);
+	list_init(&map->undrained);
 	service_describe(map);
 }
 
