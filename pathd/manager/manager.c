@@ -24,6 +24,8 @@ static void tell_sessions(struct manager *manager)
 		struct path *path = list_first(&manager->probed_paths, struct path, probed);
 
 		list_remove(&path->probed);
+		if (path->map)
+			map_silence_on_probe(&path->map->silence, manager_now_ms(manager));
 		proof_on_path(path);
 	}
 	while (!list_empty(&manager->settled_nexuses)) {

@@ -8,13 +8,25 @@
 #define SENDING_MS 10000       /* our limit: until a target has large writes */
 #define CALM_MS 60000          /* our limit: so long after the last one a silence is news */
 
-/* It began about when the writes of the last one were sent again, or so much later. */
+static bool began_at(uint64_t sent_ms, uint32_t timeout_ms, uint32_t later_ms, uint64_t now_ms)
+{
+	const uint64_t since_ms = sent_ms == 0 ? 0 : now_ms - sent_ms;
+
+	return since_ms >= timeout_ms / 2 && since_ms <= 2ULL * timeout_ms + later_ms;
+}
+
+/* Did the silence begin when the commands of the previous one were sent again, or up to @later_ms later? */
 static bool follows(const struct map_silence *silence, uint32_t timeout_ms, uint32_t later_ms,
 		    uint64_t now_ms)
 {
-	const uint64_t since_ms = silence->again_ms == 0 ? 0 : now_ms - silence->again_ms;
+	return began_at(silence->again_ms, timeout_ms, later_ms, now_ms) ||
+	       began_at(silence->retried_ms, timeout_ms, later_ms, now_ms);
+}
 
-	return since_ms >= timeout_ms / 2 && since_ms <= 2ULL * timeout_ms + later_ms;
+void map_silence_on_probe(struct map_silence *silence, uint64_t now_ms)
+{
+	if (silence->retried_ms == 0)
+		silence->retried_ms = silence->alone ? now_ms : silence->lost_ms;
 }
 
 bool map_silence_on_loss(struct map_silence *silence, uint32_t session_id, bool alone,
@@ -30,6 +42,8 @@ bool map_silence_on_loss(struct map_silence *silence, uint32_t session_id, bool 
 	silence->session_id = session_id;
 	silence->lost_ms = now_ms;
 	silence->again_ms = 0;
+	silence->retried_ms = 0;
+	silence->alone = alone;
 	silence->doublings += longer;
 	return longer;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * LIO answers nothing on a connection while a slow disk has a write that came over it. Where that takes
- * longer than path-timeout, the write is cut off and sent again, over whichever path, for ever. So when
- * silence follows the writes of a map from path to path, the next one may last longer.
+ * Some targets send nothing on a connection, not even a NOP-In, while a slow disk executes a write, flush
+ * or read from it. If that takes longer than path-timeout, the command would be interrupted and retried
+ * indefinitely. So if the silence follows the retried commands of a map, its timeout is doubled.
  */
 #include "proof.h"
 
@@ -24,8 +24,8 @@ static void tell(struct map *map, uint32_t timeout_ms)
 	char text[160];
 
 	snprintf(text, sizeof(text),
-		 "writes met silence again where they were sent anew: a disk that is slow? The next one "
-		 "is waited for longer than %u ms (path-timeout)",
+		 "retried commands met silence again; a disk of the target may be slow: extending "
+		 "path-timeout beyond %u ms",
 		 timeout_ms);
 	map_note(map, text);
 	events_emit(map->manager->events,
@@ -74,23 +74,31 @@ static void calm_down_later(struct manager *manager)
 
 void silence_on_loss(struct session *session)
 {
-	const struct proof *proof = session->proof;
 	const uint32_t timeout_ms = session_timers(session).path_timeout_ms;
-	bool longer = false;
+	const struct path *path;
+	struct map *first = NULL;
+	bool reported = false;
 
-	for (size_t i = 0; proof && i < proof->count; i++) {
-		const struct path *path = path_at(&session->nexus, proof->units[i].lun);
-		struct map *map = path ? path->map : NULL;
+	/* All maps, because the kernel does not show which LUN has a flush in flight. */
+	list_for_each(path, &session->nexus.paths, node) {
+		const struct proof_unit *unit = session->proof ? proof_unit_at(session->proof, path->lun) : NULL;
+		struct map *map = path->map;
 
-		if (!map || proof->units[i].over ||
-		    !map_silence_on_loss(&map->silence, session->nexus.id, map->in_service == 0, timeout_ms,
-				     manager_now_ms(map->manager)))
+		if (!map || !map_silence_on_loss(&map->silence, session->nexus.id, map->in_service == 0,
+						 timeout_ms, manager_now_ms(map->manager)))
 			continue;
-		tell(map, timeout_ms);
-		longer = true;
+		if (!first)
+			first = map;
+		if (unit && !unit->over) {
+			tell(map, timeout_ms);
+			reported = true;
+		}
 	}
-	if (!longer)
+	if (!first)
 		return;
+	/* Without unacknowledged writes the slow LUN is not known, and one event is enough. */
+	if (!reported)
+		tell(first, timeout_ms);
 	/* Once each: a session may have thousands of maps, and looks at all of them. */
 	follow_all(session->nexus.manager);
 	calm_down_later(session->nexus.manager);

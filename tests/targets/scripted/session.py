@@ -164,7 +164,9 @@ class Session:
     async def write_slowly(self, pdu):
         """As LIO does: nothing else that came over the connection is looked at meanwhile."""
         slow_ms = self.portal_script("slow_writes", 0)
-        if slow_ms and pdu.opcode == 0x01 and pdu.flags & 0x20:
+        if pdu.opcode == 0x01 and pdu.header[32] == self.portal_script("slow_opcode", None):
+            await asyncio.sleep(self.portal_script("slow_opcode_ms", 0) / 1000)
+        elif slow_ms and pdu.opcode == 0x01 and pdu.flags & 0x20:
             self.writing = True
             await asyncio.sleep(slow_ms / 1000)
             self.writing = False

@@ -78,14 +78,52 @@ static void check_story(void **state)
 	}
 }
 
+/* Reads and flushes are not drained. All times are relative to the first timeout, of session 1. */
+struct retry_row {
+	const char *name;
+	bool alone;
+	uint32_t probed_ms; /* a path responds; 0: none does */
+	uint32_t session_id; /* of the second timeout */
+	uint32_t lost_ms;
+	uint32_t timeout_ms; /* expected afterwards */
+};
+
+static const struct retry_row retry_rows[] = {
+	{ "a slow read on the only path doubles the timeout", true, 2000, 1, 3000, 2000 },
+	{ "a slow read that moves to another path doubles the timeout", false, 800, 2, 1000, 2000 },
+	{ "an outage of two paths does not change the timeout", false, 0, 2, 1000, 1000 },
+	{ "one bad path does not change the timeout", false, 100, 1, 1100, 1000 },
+	{ "a later failure of the only path does not change the timeout", true, 2000, 1, 4001, 1000 },
+};
+
+static void check_retry_row(void **state)
+{
+	const struct retry_row *row = *state;
+	struct map_silence silence = { 0 };
+	const uint64_t start_ms = 1000000;
+
+	map_silence_on_probe(&silence, start_ms - 1000);
+	assert_false(map_silence_on_loss(&silence, 1, row->alone, 1000, start_ms));
+	if (row->probed_ms != 0)
+		map_silence_on_probe(&silence, start_ms + row->probed_ms);
+	map_silence_on_loss(&silence, row->session_id, row->alone, 1000, start_ms + row->lost_ms);
+	assert_int_equal(map_silence_ms(&silence, 1000, 30000), row->timeout_ms);
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(stories)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(stories) + ARRAY_SIZE(retry_rows)] = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(stories); i++) {
 		tests[i].name = stories[i].name;
 		tests[i].test_func = check_story;
 		tests[i].initial_state = (void *)&stories[i];
 	}
+	for (size_t i = 0; i < ARRAY_SIZE(retry_rows); i++)
+		tests[ARRAY_SIZE(stories) + i] = (struct CMUnitTest){
+			.name = retry_rows[i].name,
+			.test_func = check_retry_row,
+			.initial_state = (void *)&retry_rows[i],
+		};
 	return cmocka_run_group_tests_name("map-silence", tests, NULL, NULL);
 }
