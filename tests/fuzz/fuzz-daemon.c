@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Manager and engine as a game; see game/play.h. The daemon logs in over three portals, and may be killed
- * and started again. Its target always tells when older commands are over, and never takes longer than
- * reinstate-timeout: without that no initiator could keep what the game asks for.
+ * and started again. Its target always tells when older commands are over.
+ *
+ * With a reinstate-timeout that is longer than the run, no late write may overwrite newer data. With the
+ * default one, that is excused only after a write-drain-timeout event, and the event is allowed only
+ * while a path is usable or after a logout.
  */
 #include <assert.h>
 #include <sqlite3.h>
@@ -13,6 +16,7 @@
 #include "base/array.h"
 #include "pathd/log.h"
 #include "pathd/manager/manager.h"
+#include "pathd/manager/views.h"
 #include "pathd/state/config.h"
 #include "pathd/state/pool.h"
 #include "pathd/state/store.h"
@@ -24,12 +28,14 @@
 
 #define PORTALS 3
 #define PATHS 32 /* numbers of paths that commands name */
-#define GAME_MS 300000 /* less than reinstate-timeout */
+#define GAME_MS 300000 /* less than the long reinstate-timeout */
+#define OUTAGE_MS 7000 /* more than the default one */
 
 struct daemon {
 	struct pool *pool;
 	struct store *store;
 	struct manager *manager;
+	struct manager_subscription *subscription;
 };
 
 struct game {
@@ -39,6 +45,8 @@ struct game {
 	sqlite3 *database; /* in memory for as long as somebody has it open */
 	uint32_t refuses;  /* a bit for each portal */
 	bool answered;
+	bool default_timeout; /* of reinstate-timeout */
+	bool logged_out;      /* a logout was requested in this run */
 };
 
 static struct secret_key *secret_key;
@@ -52,6 +60,21 @@ static void check(int result, const struct fault *fault)
 }
 
 /* ---- the daemon ---- */
+
+static void on_event(void *owner, const struct manager_event *event)
+{
+	struct game *game = owner;
+	struct manager_status status;
+
+	if (!game->default_timeout || !event->name || strcmp(event->name, "write-drain-timeout") != 0)
+		return;
+	manager_status(game->daemon.manager, &status);
+	if (status.paths_usable == 0 && !game->logged_out && !game->play.target.hostile) {
+		fprintf(stderr, "WRITE DRAIN ABANDONED without a usable path: %s\n", event->text);
+		abort();
+	}
+	play_believe(&game->play, false);
+}
 
 static void start_daemon(struct game *game)
 {
@@ -70,6 +93,7 @@ static void start_daemon(struct game *game)
 	setup.pool = daemon->pool;
 	setup.store = daemon->store;
 	check(manager_open(&setup, &daemon->manager, &fault), &fault);
+	check(manager_subscribe(daemon->manager, 0, on_event, game, &daemon->subscription, &fault), &fault);
 }
 
 static void end_daemon(struct game *game)
@@ -77,6 +101,7 @@ static void end_daemon(struct game *game)
 	struct daemon *daemon = &game->daemon;
 
 	pool_drain(daemon->pool); /* what it still reports goes to the manager */
+	manager_unsubscribe(daemon->subscription);
 	manager_close(daemon->manager);
 	pool_free(daemon->pool, 0);
 	store_close(daemon->store);
@@ -151,6 +176,7 @@ static void command(struct game *game, uint32_t what)
 	case 7:
 	case 8:
 	case 9:
+		game->logged_out = true;
 		manager_logout(manager, &which, what & 16, &unheard, &fault);
 		break;
 	case 10:
@@ -168,6 +194,18 @@ static void command(struct game *game, uint32_t what)
 }
 
 /* ---- the game ---- */
+
+/* All connections fail for longer than reinstate-timeout, while the target keeps their writes. */
+static void outage(struct game *game)
+{
+	struct play *play = &game->play;
+	const uint64_t end_ms = virtual_now_ms() + OUTAGE_MS;
+
+	while (!list_empty(&play->target.links))
+		target_cut(&play->target, 0, false);
+	while (virtual_now_ms() < end_ms)
+		play_calmly(play, 1);
+}
 
 static void trouble(struct game *game, uint32_t what)
 {
@@ -207,6 +245,8 @@ static void trouble(struct game *game, uint32_t what)
 	case 13:
 		game->refuses = what & 7;
 		network_set(&play->target, game->refuses);
+		if (game->default_timeout && game->refuses == 7)
+			outage(game);
 		break;
 	case 14:
 		game->refuses = 0;
@@ -244,7 +284,9 @@ static void open_game(struct game *game)
 	game->config = config;
 	snprintf(config->daemon.run_dir, sizeof(config->daemon.run_dir), "%s", play_folder());
 	strcpy(config->initiator.name, "iqn.2026-01.org.example:player");
-	config->session.reinstate_timeout_ms = 600000;
+	game->default_timeout = rules & 4;
+	if (!game->default_timeout)
+		config->session.reinstate_timeout_ms = 600000;
 	config->session.lun_reset = rules & 1;
 	config->map.no_path = rules & 2 ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE;
 	config->map.no_path_timeout_ms = 5000;

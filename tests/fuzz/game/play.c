@@ -181,7 +181,8 @@ static void check_end(const struct play *play)
 		abort();
 	}
 	for (uint32_t i = 0; i < play->units; i++)
-		users_check_disk(&play->users[i], play->target.disks[i]);
+		if (play->users[i].believe)
+			users_check_disk(&play->users[i], play->target.disks[i]);
 }
 
 void play_to_the_end(struct play *play, void (*help)(void *owner), void *owner)
