@@ -10,7 +10,16 @@ tests:
       - {series: 'pathd_map_state{instance="a",map="data",state="queueing"}', values: '_x6 1x10'}
       - {series: 'pathd_map_errors_total{instance="a",map="data"}', values: '3x8 4x8'}
       - {series: 'pathd_session_drops_total{instance="a",portal="p"}', values: '0+1x20'}
+      - {series: 'pathd_write_drain_timeouts_total{instance="a"}', values: '0x8 1x8'}
     alert_rule_test:
+      - {eval_time: 8m, alertname: PathdWriteDrainTimeout, exp_alerts: []}
+      - eval_time: 10m
+        alertname: PathdWriteDrainTimeout
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: Unacknowledged writes may have overwritten newer data on a
+              description: The target did not confirm that the writes of a failed session had finished. See write-drain-timeout in pathd-events(7).
       - {eval_time: 1m, alertname: PathdDown, exp_alerts: []}
       - eval_time: 3m
         alertname: PathdDown
