@@ -81,7 +81,7 @@ bool drain_is_paused(const struct proof *proof, const struct proof_unit *unit)
 
 	/*
 	 * A logout must not wait for the end of an outage. In the kernel data plane, a session that can
-	 * log in provides no paths until the drain has ended.
+	 * log in provides no paths until the drain completes or times out.
 	 */
 	if (!session || !session->nexus.wanted || proof->logged_in)
 		return false;

@@ -55,7 +55,7 @@ for path in 1 2; do
 	fault reset off $path
 	check "and comes back with its credentials" wait_until 30 has_active "$map" 2
 done
-equals "the target said that what was lost was over" "$(drain_timeouts)" 0
+equals "there is no write-drain-timeout event" "$(drain_timeouts)" 0
 systemctl restart pathd.service
 check "all is there after a restart" wait_until 30 whole
 equals "a reload has nothing to do" "$(ctl reload)" "nothing changed"

@@ -357,7 +357,8 @@ static void so_is_one_that_comes_while_another_is_asked(void **state)
 
 	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, &persistent);
-	begun_us = crash_and_show_late(rig, &rig->units[1]);
+	crash_and_show_late(rig, &rig->units[1]);
+	begun_us = now_us(rig); /* the wait starts when the LUN is found to be missing from the drain */
 	rig_run(rig, the_second_is_open);
 	assert_time_is_over(rig, begun_us);
 }
