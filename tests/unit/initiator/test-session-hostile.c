@@ -215,14 +215,24 @@ static void r2t_without_tag(struct scene *scene)
 	peer_r2t(scene->peer, scene->write, ISCSI_TAG_NONE, 0, 8192, 512);
 }
 
+/* The rest of the write is then shorter than MaxBurstLength, so only its end limits an R2T. */
+static void finish_first_burst(struct scene *scene)
+{
+	peer_r2t(scene->peer, scene->write, 1, 0, 8192, 40000);
+	assert_int_equal(peer_deliver_as(scene->peer, 8192, false), 0);
+	peer_flush(scene->peer);
+}
+
 static void r2t_beyond_the_end(struct scene *scene)
 {
-	peer_r2t(scene->peer, scene->write, 1, 0, 8192, 60000 - 8192 + 1);
+	finish_first_burst(scene);
+	peer_r2t(scene->peer, scene->write, 2, 1, 48192, 60000 - 48192 + 1);
 }
 
 static void r2t_at_the_end(struct scene *scene)
 {
-	peer_r2t(scene->peer, scene->write, 1, 0, 8192, 60000 - 8192);
+	finish_first_burst(scene);
+	peer_r2t(scene->peer, scene->write, 2, 1, 48192, 60000 - 48192);
 }
 
 static void r2t_beyond_the_burst(struct scene *scene)
@@ -350,7 +360,7 @@ static const struct row rows[] = {
 	{ "an R2T for no bytes", r2t_for_no_bytes, -EPROTO },
 	{ "an R2T without a tag", r2t_without_tag, -EPROTO },
 	{ "an R2T beyond the end", r2t_beyond_the_end, -EPROTO },
-	{ "an R2T up to the end", r2t_at_the_end, -EPROTO }, /* beyond MaxBurstLength 40000 */
+	{ "an R2T up to the end", r2t_at_the_end, 0 },
 	{ "an R2T beyond the burst", r2t_beyond_the_burst, -EPROTO },
 	{ "an R2T that overflows", r2t_that_overflows, -EPROTO },
 	{ "an R2T for another place", r2t_elsewhere, -EPROTO },

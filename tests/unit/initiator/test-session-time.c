@@ -579,8 +579,10 @@ int main(void)
 		cmocka_unit_test(a_logout_ends_in_an_event),
 		cmocka_unit_test(a_silent_logout_is_given_up),
 	};
-	size_t count = 21;
+	size_t count = 0;
 
+	while (tests[count].test_func)
+		count++;
 	for (size_t i = 0; i < ARRAY_SIZE(aborts); i++)
 		tests[count++] = (struct CMUnitTest){ .name = aborts[i].name,
 						      .test_func = check_abort,
