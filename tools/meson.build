@@ -27,6 +27,7 @@ import_lib = static_library(
     'import/node-options.c',
     'import/node-ways.c',
     'import/nodes.c',
+    'import/plain-disks.c',
     'import/plan.c',
     'import/running.c',
     'import/write.c',

@@ -16,6 +16,7 @@
 #include "machine.h"
 #include "map-options.h"
 #include "multipath-conf.h"
+#include "plain-disks.h"
 #include "plan.h"
 
 #define SECTION_MOST 47 /* bytes between the brackets of [device …] */
@@ -226,39 +227,6 @@ static void take_transports(struct plan *plan, const char *root)
 	globfree(&maps);
 }
 
-/* ---- disks without a map ---- */
-
-/* The kernel holds the I/O of a session's disks together, and a map needs its share back at once. */
-static void tell_of_session(struct plan *plan, const char *session)
-{
-	glob_t disks = machine_find("%s/device/target*/*/block/*", session);
-	bool has_paths = false;
-
-	for (size_t i = 0; i < disks.gl_pathc && !has_paths; i++)
-		has_paths = machine_is_path(disks.gl_pathv[i]);
-	for (size_t i = 0; i < disks.gl_pathc && has_paths; i++) {
-		cleanup(freep) char *what = NULL;
-
-		if (machine_is_path(disks.gl_pathv[i]))
-			continue;
-		what = plan_format("that I/O of %s, which has no map, outlasts a reconnect",
-				   strrchr(disks.gl_pathv[i], '/') + 1);
-		plan_tell(plan, PLAN_LOST, what,
-			  "its session has paths of maps, too, and fails over at once: if the disk is in use, "
-			  "let it have a map and use that");
-	}
-	globfree(&disks);
-}
-
-static void tell_of_plain_disks(struct plan *plan, const char *root)
-{
-	glob_t sessions = machine_find("%s/sys/class/iscsi_session/session*", root);
-
-	for (size_t i = 0; i < sessions.gl_pathc; i++)
-		tell_of_session(plan, sessions.gl_pathv[i]);
-	globfree(&sessions);
-}
-
 void import_maps(struct plan *plan, const char *root)
 {
 	cleanup(conf_free) struct conf conf = { 0 };
@@ -270,5 +238,5 @@ void import_maps(struct plan *plan, const char *root)
 	import_blacklist(plan, &conf, root);
 	take_names(plan, &conf, root);
 	take_transports(plan, root);
-	tell_of_plain_disks(plan, root);
+	import_plain_disks(plan, root);
 }

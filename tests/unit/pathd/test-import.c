@@ -625,17 +625,42 @@ static void so_is_one_of_another_transport_that_has_two_paths(void **state)
 #define SESSION_DISK(session, lun, name) \
 	"sys/class/iscsi_session/session" #session "/device/target3:0:0/3:0:0:" #lun "/block/" name
 
-static void a_plain_disk_beside_paths_is_told_of(void **state)
+static bool is_reported(const struct plan *plan, const char *disk)
+{
+	for (size_t i = 0; i < plan->line_count; i++)
+		if (plan->lines[i].verdict == PLAN_LOST && strstr(plan->lines[i].what, disk))
+			return true;
+	return false;
+}
+
+static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
+	char link[512];
 
+	/* LVM, a path, an unused disk, and a disk that a process has open. */
 	put_file(*state, SESSION_DISK(1, 0, "sdb") "/holders/dm-1/dm/uuid", "LVM-abc\n");
 	put_file(*state, SESSION_DISK(1, 1, "sdc") "/holders/dm-0/dm/uuid", "mpath-" WWID "\n");
-	put_file(*state, SESSION_DISK(2, 0, "sdd") "/dev", "8:48\n");
+	put_file(*state, SESSION_DISK(1, 2, "sdd") "/dev", "8:48\n");
+	put_file(*state, SESSION_DISK(1, 3, "sde") "/dev", "8:64\n");
+	put_file(*state, "proc/7/fd/0", "");
+	snprintf(link, sizeof(link), "%s/proc/7/fd/3", (char *)*state);
+	assert_int_equal(symlink("/dev/sde", link), 0);
+	/* A mounted partition, and an unused disk that gets the session's first map. */
+	put_file(*state, SESSION_DISK(2, 0, "sdf") "/sdf1/dev", "8:81\n");
+	put_file(*state, SESSION_DISK(2, 1, "sdg") "/dev", "8:96\n");
+	/* A mounted disk that has its session to itself. */
+	put_file(*state, SESSION_DISK(3, 0, "sdh") "/dev", "8:112\n");
+	put_file(*state, "proc/self/mountinfo",
+		 "30 1 8:81 / /a rw - ext4 /dev/sdf1 rw\n31 1 8:112 / /b rw - ext4 /dev/sdh rw\n");
 	free(import(*state, &plan));
-	assert_told(&plan, PLAN_LOST, "I/O of sdb", "let it have a map");
-	for (size_t i = 0; i < plan.line_count; i++)
-		assert_true(!strstr(plan.lines[i].what, "sdc") && !strstr(plan.lines[i].what, "sdd"));
+	assert_true(is_reported(&plan, "sdb"));
+	assert_false(is_reported(&plan, "sdc"));
+	assert_false(is_reported(&plan, "sdd"));
+	assert_true(is_reported(&plan, "sde"));
+	assert_true(is_reported(&plan, "sdf"));
+	assert_false(is_reported(&plan, "sdg"));
+	assert_false(is_reported(&plan, "sdh"));
 }
 
 static void maps_of_other_transports_have_somebody(void **state)
@@ -724,7 +749,7 @@ int main(void)
 		TEST(exceptions_keep_their_maps),
 		TEST(a_disk_that_is_left_alone_is_known_by_its_unit),
 		TEST(so_is_one_of_another_transport_that_has_two_paths),
-		TEST(a_plain_disk_beside_paths_is_told_of),
+		TEST(used_plain_disks_are_reported_if_their_session_can_have_maps),
 		TEST(maps_of_other_transports_have_somebody),
 		TEST(what_maps_of_other_transports_lose_is_told),
 		TEST(logins_to_all_that_a_portal_finds_are_told),
