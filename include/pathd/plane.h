@@ -120,6 +120,9 @@ struct plane_session_stats {
 	uint64_t digest_errors;
 	uint32_t lost_units; /* that lost writes with the last connection */
 	uint16_t time2wait_s; /* of the last Logout Response: come back no sooner; 0: none came */
+	/* Kernel data plane: a disk that is in use without a map on a session with maps; "": none. */
+	char plain_disk[32];
+	uint32_t recovery_timeout_s; /* valid with plain_disk; UINT32_MAX: no timeout */
 };
 
 /* ---- what was there before ---- */

@@ -375,6 +375,7 @@ static void on_status(struct call *call)
 	put(answer, "counts", counts_json(call, &status, absent_maps, ipsec_portals));
 	put(answer, "login_failures", manager_describe_login_failures(manager));
 	put_number(answer, "write_drain_timeouts", status.write_drain_timeouts);
+	put(answer, "slow_failover", manager_describe_slow_failover(manager));
 	put_number(answer, "last_event", status.last_event);
 	put(answer, "problems", problems);
 	call_reply(call, answer);

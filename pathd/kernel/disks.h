@@ -144,6 +144,17 @@ void disks_depth(struct disks *disks, const struct disk_port *port, const uint64
  * Returns 0, -EBUSY, or -EAGAIN: not known yet. After an error the kernel is asked anew: call again.
  */
 int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms);
+/** True if the disk exists, is not being removed, and is not a path of any multipath map. */
+bool disks_is_plain(const struct disks *disks, dev_t device);
+/**
+ * disks_has_hidden_user - check for a user that appears neither in sysfs nor in the mount table.
+ * @probe: allow an O_EXCL open in a worker thread; a later call returns its result
+ *
+ * True if the last probe found an exclusive user, or if the disk was written to recently.
+ */
+bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe);
+/** Attribute all writes up to the next disks_has_hidden_user() to a known user, such as a map. */
+void disks_ignore_writes(struct disks *disks, dev_t device);
 /** End the device; also one that a scan is about to make. */
 void disks_forget(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /** The same, unless somebody uses it. */

@@ -124,6 +124,7 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 	session->narrow = true; /* as an earlier daemon may have left them */
 	if (netlink_sessions_host(plane->kernel_sessions, config->session_id, &port.host))
 		kernel_session_set_port(plane, session, &port);
+	kernel_hold_adopt(plane, session, found->running);
 	kernel_session_follow_maps(plane, session, false);
 	if (!found->running) {
 		kernel_hold_begin(plane, session, 0); /* nobody knows how long it has been held */

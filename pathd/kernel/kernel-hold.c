@@ -5,6 +5,10 @@
  * old copy that the target still had would land on it. It is let go before the next login through the
  * kernel, which would send it on a nexus that nobody has verified yet.
  * The kernel's own time for it is short, as I/O must go on where no daemon is; here it is made longer.
+ *
+ * The recovery timeout applies to the whole session, and releasing the I/O of the maps fails the I/O of
+ * all its disks. So a session with a plain disk, one that is in use without a map, is an exception: it
+ * keeps the long timeout, and its I/O waits for the next login as it does under iscsid.
  */
 #include "kernel.h"
 
@@ -27,34 +31,75 @@
 #define HOLD_SPARE_MS 1500U /* before the kernel's time is over: a busy daemon must be in time */
 #define NARROW_MS 1000      /* our limit: so long a barrier may take beside other I/O */
 
+static uint64_t now_ms(const struct plane *plane)
+{
+	return loop_now_ms(sd_event_source_get_event(plane->hold));
+}
+
+void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
+{
+	const uint32_t long_s = session->plain.timeout_s ?: HOLD_UNMAPPED_S;
+	const uint32_t hold_s = session->mapped && !session->plain.disk[0] ? HOLD_MAPPED_S : long_s;
+
+	if (session->hold_told && session->hold_s == hold_s)
+		return;
+	session->hold_told = true;
+	session->hold_s = hold_s;
+	netlink_sessions_hold(plane->kernel_sessions, session->session_id, hold_s);
+}
+
+void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running)
+{
+	const uint32_t found_s = netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id);
+
+	/* A short timeout shows that the previous daemon found no plain disk. */
+	if (found_s <= HOLD_MAPPED_S && session->has_port)
+		kernel_plain_disks_ignore_writes(plane, session);
+	/* In an outage the value may be an extension by hold_more() instead of a setting. */
+	if (found_s > (running ? HOLD_MAPPED_S : HOLD_UNMAPPED_S))
+		session->plain.timeout_s = found_s;
+}
+
+/* pathd creates sessions with a timeout of 0, which fails all I/O at the first connection error. */
+void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session)
+{
+	if (session->kind == PLANE_FOUND_ISCSI && !session->hold_told &&
+	    netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id) == 0)
+		kernel_hold_update_timeout(plane, session);
+}
+
+static void start_plain_wait(struct plane *plane, struct kernel_session *session)
+{
+	session->plain.wait_until_ms = now_ms(plane) + session->hold_s * 1000ULL;
+	timer_set_earlier(plane->hold, session->plain.wait_until_ms);
+}
+
 /*
  * For a map its hold begins with a table of the kernel: until then somebody may use the disks as they
  * are. It ends when nobody wants them in a map: a path may be out of the tables for a while.
  */
 void kernel_session_follow_maps(struct plane *plane, struct kernel_session *session, bool listed)
 {
-	uint32_t hold_s;
+	const bool was_mapped = session->mapped;
 
 	if (!session->has_port || session->kind == PLANE_FOUND_SCSI)
 		return;
 	session->mapped = (listed && session->mapped) ||
 			  kernel_maps_use_port(plane, &session->port);
-	hold_s = session->mapped ? HOLD_MAPPED_S : HOLD_UNMAPPED_S;
-	if (session->hold_told ? session->hold_s == hold_s : !session->mapped)
+	if (session->mapped == was_mapped)
 		return;
-	session->hold_told = true;
-	session->hold_s = hold_s;
-	if (!session->mapped)
+	if (session->mapped) {
+		kernel_plain_disks_check(plane, session);
+	} else {
+		session->plain.disk[0] = '\0';
 		disks_end_loans(plane->disks, &session->port);
-	netlink_sessions_hold(plane->kernel_sessions, session->session_id, hold_s);
+	}
+	kernel_hold_update_timeout(plane, session);
+	if (session->plain.disk[0] && session->state == KERNEL_SESSION_DOWN)
+		start_plain_wait(plane, session);
 }
 
 /* ---- what was lost ---- */
-
-static uint64_t now_ms(const struct plane *plane)
-{
-	return loop_now_ms(sd_event_source_get_event(plane->hold));
-}
 
 /* Below a map its writes tell; a disk that is used as it is may always have some. */
 static bool may_have_lost(struct plane *plane, const struct kernel_session *session, uint64_t lun,
@@ -70,8 +115,10 @@ static bool may_have_lost(struct plane *plane, const struct kernel_session *sess
 	 */
 	if (adopted && dm_maps_stalled(plane->kernel_maps, disk.device, NULL, NULL))
 		return true;
-	return session->mapped ? dm_maps_may_write("", disk.device) :
-				 dm_maps_device_held(plane->kernel_maps, disk.device);
+	if (session->mapped && dm_maps_may_write("", disk.device))
+		return true;
+	return (!session->mapped || session->plain.disk[0]) &&
+	       dm_maps_device_held(plane->kernel_maps, disk.device);
 }
 
 static void note_lost(struct plane *plane, struct kernel_session *session, bool adopted)
@@ -216,6 +263,25 @@ static void tell_late(struct plane *plane, const struct kernel_session *session,
 	kernel_hold_failed(plane, session, &fault);
 }
 
+/* Fails the session's I/O in the kernel, so that dm-multipath retries it on other paths. */
+static void release_io(struct plane *plane, const struct kernel_session *session)
+{
+	netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, 0);
+	disks_renew(plane->disks, &session->port);
+}
+
+static void check_plain_wait(struct plane *plane, struct kernel_session *session, uint64_t now)
+{
+	if (session->plain.wait_until_ms > now) {
+		timer_set_earlier(plane->hold, session->plain.wait_until_ms);
+		return;
+	}
+	session->plain.wait_until_ms = 0;
+	if (session->mapped && !session->holds)
+		release_io(plane, session);
+	kernel_maps_touch_session(plane, session->session_id); /* table loads were deferred */
+}
+
 int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct plane *plane = owner;
@@ -223,6 +289,8 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct kernel_session *session;
 
 	list_for_each(session, &plane->session_list, node) {
+		if (session->plain.wait_until_ms != 0)
+			check_plain_wait(plane, session, now);
 		if (!session->holds)
 			continue;
 		if (session->held_until_ms < now)
@@ -235,6 +303,24 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
+/*
+ * Checks for plain disks once more, because one may have come into use since the last poll.
+ * @kernel_s: as for kernel_hold_begin(). Returns the value that applies after the check.
+ */
+static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session *session,
+				      uint32_t kernel_s)
+{
+	session->plain.wait_until_ms = 0;
+	kernel_plain_disks_check(plane, session);
+	kernel_hold_update_timeout(plane, session);
+	if (!session->plain.disk[0])
+		return MIN_OF(kernel_s, session->hold_s);
+	if (kernel_s < session->hold_s)
+		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, session->hold_s);
+	start_plain_wait(plane, session);
+	return session->hold_s;
+}
+
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s)
 {
 	const bool adopted = kernel_s == 0;
@@ -242,6 +328,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 
 	if (!session->has_port || session->kind != PLANE_FOUND_ISCSI)
 		return;
+	if (session->mapped && !session->ending)
+		kernel_s = choose_outage_timeout(plane, session, kernel_s);
 	note_lost(plane, session, adopted);
 	session->holds = true;
 	if (session->lost_count == 0) {
@@ -259,10 +347,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 void kernel_hold_end(struct plane *plane, struct kernel_session *session)
 {
 	kernel_barriers_end(plane, session);
-	if (session->holds && session->mapped) {
-		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, 0);
-		disks_renew(plane->disks, &session->port);
-	}
+	if (session->holds && session->mapped && session->plain.wait_until_ms == 0)
+		release_io(plane, session);
 	if (session->lost_count > 0)
 		kernel_maps_touch_session(plane, session->session_id); /* tables may wait for it */
 	session->holds = false;

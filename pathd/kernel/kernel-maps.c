@@ -211,12 +211,14 @@ static void follow_sessions(struct plane *plane, const struct kernel_map *map)
 /* A map of before may have it still. The mark of the session may be that of the last daemon. */
 void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct disk disk;
 
-	if (session && session->has_port && disks_find(plane->disks, &session->port, lun, &disk) &&
-	    (disk.device == 0 || !dm_maps_found_with(plane->kernel_maps, disk.device)))
-		disks_except_unit(plane->disks, &session->port, lun, true);
+	if (!session || !session->has_port || !disks_find(plane->disks, &session->port, lun, &disk) ||
+	    (disk.device != 0 && dm_maps_found_with(plane->kernel_maps, disk.device)))
+		return;
+	kernel_hold_on_excluded(plane, session);
+	disks_except_unit(plane->disks, &session->port, lun, true);
 }
 
 /* Not before the kernel has it in the map: what is mounted would be unmounted. */
@@ -224,8 +226,10 @@ static void end_release(struct plane *plane, const struct kernel_map *map, const
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
-	if (session && session->has_port && dm_maps_has_device(plane->kernel_maps, map->map_id, path->device))
+	if (session && session->has_port && dm_maps_has_device(plane->kernel_maps, map->map_id, path->device)) {
 		disks_except_unit(plane->disks, &session->port, path->path.lun, false);
+		disks_ignore_writes(plane->disks, path->device);
+	}
 }
 
 void kernel_map_loaded(struct plane *plane, struct kernel_map *map)
@@ -266,7 +270,7 @@ static bool holds_io(struct plane *plane, const struct kernel_map *map)
 		const struct kernel_session *session =
 			kernel_session_find(plane, map->paths[i].path.session_id);
 
-		if (session && session->holds)
+		if (session && (session->holds || session->plain.wait_until_ms != 0))
 			return true;
 	}
 	return false;

@@ -66,6 +66,7 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 	session->hold_told = false;
 	session->mapped = false;
 	session->holds = false;
+	session->plain = (struct kernel_plain_disks){ 0 };
 	kernel_leave_soon(plane);
 }
 
@@ -125,6 +126,7 @@ static void tell_limits(struct plane *plane, const struct kernel_session *sessio
 void kernel_session_up(struct plane *plane, struct kernel_session *session)
 {
 	session->state = KERNEL_SESSION_UP;
+	session->plain.wait_until_ms = 0;
 	tell_limits(plane, session);
 	kernel_session_widen(plane, session);
 	disks_revive(plane->disks, &session->port);
@@ -286,6 +288,10 @@ bool kernel_session_stats(struct plane *plane, uint32_t session_id,
 	if (session->kind == PLANE_FOUND_ISCSI)
 		netlink_sessions_stats(plane->kernel_sessions, session_id, out);
 	out->nexus = session->state == KERNEL_SESSION_DOWN ? 0 : session->nexus;
+	if (session->plain.disk[0]) {
+		memcpy(out->plain_disk, session->plain.disk, sizeof(out->plain_disk));
+		out->recovery_timeout_s = session->hold_s;
+	}
 	return true;
 }
 

@@ -42,6 +42,7 @@ static void free_plane(struct plane *plane)
 	sd_event_source_disable_unref(plane->soon);
 	sd_event_source_disable_unref(plane->leave);
 	sd_event_source_disable_unref(plane->hold);
+	sd_event_source_disable_unref(plane->plain_poll);
 	sd_event_source_disable_unref(plane->crowd.timer);
 	sd_event_source_disable_unref(plane->calm);
 	kernel_leave_free(plane);
@@ -77,6 +78,8 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 		result = timer_new(event, kernel_doubt_on_timer, plane, &plane->calm, NULL);
 	if (result >= 0)
 		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold, NULL);
+	if (result >= 0)
+		result = timer_new(event, kernel_plain_disks_on_timer, plane, &plane->plain_poll, NULL);
 	if (result < 0)
 		return fault_set(fault, result, "cannot use the event loop: %s", strerror(-result));
 	return 0;

@@ -38,6 +38,13 @@ enum kernel_session_state {
 	KERNEL_SESSION_UP,
 };
 
+/** A plain disk is in use without a map. Its I/O cannot fail over, so it must wait for a new login. */
+struct kernel_plain_disks {
+	char disk[32];          /* name of the first one on a session with maps; "": none */
+	uint32_t timeout_s;     /* the long recovery timeout that the session was adopted with; 0: none */
+	uint64_t wait_until_ms; /* in an outage: all I/O of the session waits until then; 0: it does not */
+};
+
 struct kernel_session {
 	struct list node;     /* in plane->session_list */
 	struct list in_crowd; /* in plane->crowd.sessions, or by itself */
@@ -61,6 +68,7 @@ struct kernel_session {
 	bool mapped;           /* the kernel has a table with a disk of it */
 	uint32_t hold_s;       /* as told last; valid with hold_told */
 	bool hold_told;
+	struct kernel_plain_disks plain;
 	bool holds;            /* the kernel keeps I/O that was lost, until old writes are over */
 	uint64_t held_until_ms; /* if it is not told to go on with that, */
 	uint32_t hold_more_s;   /* and for how long */
@@ -121,6 +129,7 @@ struct plane {
 	sd_event_source *soon;  /* refused commands, dirty maps */
 	sd_event_source *leave; /* looks at departures */
 	sd_event_source *hold; /* looks at what is held of lost sessions */
+	sd_event_source *plain_poll; /* checks which disks are in use without a map */
 	struct kernel_crowd crowd;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;
@@ -204,6 +213,12 @@ int kernel_doubt_on_timer(sd_event_source *source, uint64_t usec, void *owner);
  * @listed: a published map has units of it
  */
 void kernel_session_follow_maps(struct plane *plane, struct kernel_session *session, bool listed);
+/** Set recovery_tmo: short if only maps use the session, otherwise long. */
+void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session);
+/** Remember the recovery timeout of an adopted session. @running: it is logged in */
+void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running);
+/** A LUN is excluded from maps: make sure that the session has a recovery timeout. */
+void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session);
 /** The session is lost. @kernel_s: so long the kernel holds its I/O by itself; 0: nobody knows */
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s);
 /** What is held for maps goes to them now. */
@@ -288,6 +303,13 @@ void kernel_others_release(struct plane *plane, struct kernel_map *map);
 /** A disk of a session that is not ours: nobody takes it if its unit has a map. */
 void kernel_others_come(struct plane *plane, const struct disk *disk);
 void kernel_unit_expect(struct plane *plane, const char *identity, bool expected);
+
+/* kernel-plain-disks.c */
+/** Update session->plain.disk now, and periodically while the session has maps. Reads /sys and /proc. */
+void kernel_plain_disks_check(struct plane *plane, struct kernel_session *session);
+/** Do not treat earlier writes to the session's disks as evidence of a current user. */
+void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_session *session);
+int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-users.c */
 int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t *lun, uint64_t since_ms,

@@ -31,6 +31,7 @@ kernel_glue_lib = static_library(
     'kernel-maps.c',
     'kernel-missing.c',
     'kernel-others.c',
+    'kernel-plain-disks.c',
     'kernel-sessions.c',
     'kernel-table.c',
     'kernel-users.c',

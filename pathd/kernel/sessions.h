@@ -113,6 +113,9 @@ bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t ses
  * shorter.
  */
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s);
+/** The current value of netlink_sessions_hold(); UINT32_MAX means no timeout. */
+uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
+					   uint32_t session_id);
 /**
  * The same for what it holds now of a session that was lost: so long from now on, whatever was said
  * before; 0: it is failed up at once. Each time costs that I/O one of the kernel's five attempts.

@@ -30,6 +30,8 @@ struct json_object *manager_describe_sessions(struct manager *manager, const cha
 struct json_object *manager_describe_login_failures(struct manager *manager);
 /** Of type Connection, as above. */
 struct json_object *manager_describe_connections(struct manager *manager, int64_t session);
+/** Of type SlowFailover: sessions that have maps and also a disk that is in use without one. */
+struct json_object *manager_describe_slow_failover(struct manager *manager);
 /** Of type SessionStats. */
 struct json_object *manager_describe_session_stats(struct manager *manager);
 

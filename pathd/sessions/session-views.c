@@ -290,6 +290,28 @@ struct json_object *manager_describe_connections(struct manager *manager, int64_
 	return list(manager, NULL, session, describe_connection);
 }
 
+struct json_object *manager_describe_slow_failover(struct manager *manager)
+{
+	struct json_object *list = json_object_new_array();
+	struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node) {
+		struct plane_session_stats stats = { 0 };
+		struct json_object *entry;
+
+		if (!manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats) ||
+		    !stats.plain_disk[0])
+			continue;
+		entry = json_object_new_object();
+		put_number(entry, "session", nexus->id);
+		put_text(entry, "disk", stats.plain_disk);
+		if (stats.recovery_timeout_s != UINT32_MAX)
+			put_number(entry, "timeout_s", stats.recovery_timeout_s);
+		json_object_array_add(list, entry);
+	}
+	return list;
+}
+
 struct json_object *manager_describe_session_stats(struct manager *manager)
 {
 	return list(manager, NULL, -1, describe_stats);

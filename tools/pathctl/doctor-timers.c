@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "doctor.h"
+#include "json.h"
 
 /* TCP sends a lost segment again after this at first (Linux, TCP_RTO_MIN). */
 #define TCP_RTO_MIN_MS 200
@@ -43,6 +44,22 @@ static void look_at_disk(struct doctor *doctor, const char *path, void *owner)
 		list_add(misfits->timeouts, sizeof(misfits->timeouts), text);
 }
 
+/* pathd itself sets a long recovery_tmo if a disk of the session is in use without a map. */
+static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, int64_t hold_s)
+{
+	char pattern[512];
+
+	for (size_t i = 0; i < length_of(doctor->status, "slow_failover"); i++) {
+		struct json_object *entry = element_of(doctor->status, "slow_failover", i);
+
+		snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/%s", session,
+			 text_of(entry, "disk"));
+		if (machine_each(doctor, pattern, NULL, NULL) > 0)
+			return !has(entry, "timeout_s") || number_of(entry, "timeout_s") == hold_s;
+	}
+	return false;
+}
+
 /*
  * A session that was lost holds its I/O until pathd lets it go, or for recovery_tmo; pathd changes that
  * while it is lost. Once somebody has written the file the kernel takes the number from nowhere else.
@@ -57,7 +74,7 @@ static void look_at_recovery(struct doctor *doctor, const char *session, struct 
 	misfits->shared = false;
 	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
 	machine_each(doctor, pattern, look_at_holder, misfits);
-	if (hold_s == HOLD_S || !misfits->shared ||
+	if (hold_s == HOLD_S || !misfits->shared || is_set_for_plain_disk(doctor, session, hold_s) ||
 	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
 	    strcmp(state, "LOGGED_IN") != 0)
 		return;

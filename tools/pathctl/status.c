@@ -79,6 +79,28 @@ static void print_problem(const struct screen *screen, struct json_object *probl
 		print_since(screen, problem, " since ");
 }
 
+static void print_slow_failover(const struct screen *screen, struct json_object *answer)
+{
+	const size_t count = length_of(answer, "slow_failover");
+
+	if (count == 0)
+		return;
+	fputs("slow failover\n", screen->out);
+	for (size_t i = 0; i < count; i++) {
+		struct json_object *entry = element_of(answer, "slow_failover", i);
+
+		fprintf(screen->out, "  session %lld: ", (long long)number_of(entry, "session"));
+		print_safe(screen->out, text_of(entry, "disk"), screen->utf8);
+		fputs(" is in use without a map, so I/O in flight on the session's maps ", screen->out);
+		if (has(entry, "timeout_s"))
+			fprintf(screen->out, "waits up to %lld s before it fails over\n",
+				(long long)number_of(entry, "timeout_s"));
+		else
+			fputs("waits until the session recovers\n", screen->out);
+	}
+	fputs("    hint: use such a LUN through a map, or move it to a separate target\n", screen->out);
+}
+
 void status_print(const struct screen *screen, struct json_object *answer)
 {
 	char uptime[32];
@@ -97,6 +119,7 @@ void status_print(const struct screen *screen, struct json_object *answer)
 	fprintf(screen->out, ", pid %lld, up %s\n", (long long)number_of(answer, "pid"), uptime);
 	fprintf(screen->out, "node      %s\n", text_of(answer, "node"));
 	print_counts(screen, member_of(answer, "counts"));
+	print_slow_failover(screen, answer);
 	if (length_of(answer, "problems") > 0)
 		fputs("problems\n", screen->out);
 	for (size_t i = 0; i < length_of(answer, "problems"); i++) {

@@ -73,6 +73,14 @@ void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_i
 		hold_tell(session, hold_s < before_s);
 }
 
+uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
+					   uint32_t session_id)
+{
+	const struct netlink_session *session = netlink_session_find(sessions, session_id);
+
+	return session ? session->hold_s : 0;
+}
+
 /* The kernel keeps this number until the session is started again, which brings ->hold_s back. */
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s)

@@ -132,6 +132,8 @@ void channels_close(struct disks *disks);
 
 /** Mounted, below device-mapper, or opened by somebody for himself alone. In a thread: may wait for the disk. */
 bool held_now(const struct disk_address *address);
+/** Start held_now() in a worker thread, unless it is running. The result goes to unit->held. */
+void held_probe(struct disks *disks, struct unit *unit);
 
 /* ---- trial.c ---- */
 

@@ -53,7 +53,7 @@ static void on_opened(struct crew_job *crew_job, bool ended)
 	unit->held_ms = job->asked_ms;
 }
 
-static void ask(struct disks *disks, struct unit *unit)
+void held_probe(struct disks *disks, struct unit *unit)
 {
 	struct held_job *job = unit->opening ? NULL : calloc(1, sizeof(*job));
 
@@ -78,6 +78,6 @@ int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 	known = unit->held_ms >= since_ms;
 	if (known && !unit->held)
 		return 0;
-	ask(disks, unit);
+	held_probe(disks, unit);
 	return known ? -EBUSY : -EAGAIN;
 }

@@ -25,6 +25,7 @@ disks_lib = static_library(
     'targets.c',
     'uevent.c',
     'units.c',
+    'usage.c',
   ),
   include_directories : [include_dir, include_directories('../..')],
   dependencies : [threads_dep, turn_dep, hash_dep, udev_dep, kernel_module_dep, aio_dep, dsm_dep],

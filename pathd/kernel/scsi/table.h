@@ -9,6 +9,7 @@
 
 #include "address.h"
 #include "crew.h"
+#include "usage.h"
 
 struct disks;
 struct sd_event_source;
@@ -56,6 +57,7 @@ struct unit {
 	bool opening;  /* to learn whether it is held, see held.c; */
 	bool held;     /* as it was found */
 	uint64_t held_ms; /* when that was asked; 0: never */
+	struct disk_usage usage;
 	/* What the kernel has; told in ->disk when udev is done. */
 	dev_t block;
 	char block_name[32];

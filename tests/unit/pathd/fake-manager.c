@@ -579,6 +579,11 @@ struct json_object *manager_describe_login_failures(struct manager *manager)
 	return json_object_new_array();
 }
 
+struct json_object *manager_describe_slow_failover(struct manager *manager)
+{
+	return json_object_new_array();
+}
+
 struct json_object *manager_describe_session_stats(struct manager *manager)
 {
 	return json_object_new_array();

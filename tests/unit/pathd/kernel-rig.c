@@ -148,6 +148,12 @@ void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_i
 	note("hold %u for %u s; ", session_id, hold_s);
 }
 
+uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
+					   uint32_t session_id)
+{
+	return the_rig->recovery_timeout_s;
+}
+
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s)
 {
@@ -345,6 +351,21 @@ int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 	return the_rig->disks[device - 1].opens;
 }
 
+bool disks_is_plain(const struct disks *disks, dev_t device)
+{
+	return !the_rig->disks[device - 1].in_use;
+}
+
+bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
+{
+	return the_rig->disks[device - 1].hidden_user;
+}
+
+void disks_ignore_writes(struct disks *disks, dev_t device)
+{
+	the_rig->disks[device - 1].hidden_user = false;
+}
+
 void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
 {
 }
@@ -516,7 +537,7 @@ bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint6
 
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 {
-	return "somebody";
+	return the_rig->no_found_maps ? NULL : "somebody";
 }
 
 /* ---- others on the machine ---- */

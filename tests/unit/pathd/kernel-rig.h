@@ -27,6 +27,7 @@ struct rig_disk {
 	int opens;   /* what disks_check_free() says */
 	bool writes; /* what dm_maps_may_write() says */
 	bool stalled; /* the result of dm_maps_stalled() */
+	bool hidden_user;    /* result of disks_has_hidden_user(), until disks_ignore_writes() */
 	struct disk disk;
 };
 
@@ -40,11 +41,13 @@ struct rig {
 	struct dm_maps_config given[RIG_MAPS]; /* by map_id; paths are copies */
 	struct dm_maps_path given_paths[RIG_MAPS][POLICY_PATHS_MAX];
 	bool has_host[RIG_HOSTS]; /* by session_id: its host is 100 + session_id */
+	uint32_t recovery_timeout_s; /* of every session before the data plane sets one */
 	struct plane_found found[2]; /* what netlink_sessions_found() tells */
 	size_t found_count;
 	struct disk_target target;     /* what disks_visit_targets() tells */
 	bool has_target;
 	bool iscsid;  /* runs */
+	bool no_found_maps; /* dm_maps_found_with() returns NULL */
 	bool refuses; /* no map is made */
 	int refusal;  /* of the next dm_maps_publish() or netlink_sessions_attach(); 0: none */
 	uint32_t keys[4]; /* of what found() told */

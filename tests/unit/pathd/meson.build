@@ -60,6 +60,7 @@ pathd_tests = {
     'disks-sg' : [disks_dep],
     'disks-table' : [disks_dep],
     'disks-uevent' : [disks_dep],
+    'disks-usage' : [disks_dep],
     'netlink' : [netlink_codec_dep],
     'netlink-watch' : [netlink_codec_dep],
   },

@@ -291,6 +291,44 @@ static void storage_with_one_way_is_told(void **state)
 	daemon_end(&daemon);
 }
 
+static int count_recovery_warnings(const char *root, const char *recovery_tmo)
+{
+	static const char *const answers[] = {
+		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\",\"pid\":42,"
+		"\"slow_failover\":[{\"session\":0,\"disk\":\"sdd\",\"timeout_s\":120}]}}",
+		"{\"parameters\":{\"maps\":[]}}",
+		"{\"parameters\":{\"sessions\":[]}}",
+		NULL,
+	};
+	struct daemon daemon;
+	const char *const words[] = { "pathctl", "doctor", "--json", "--root", root, "--socket", daemon.path };
+	char *out = NULL;
+	size_t length;
+	FILE *file = open_memstream(&out, &length);
+	int count;
+
+	put(root, SESSION "/iscsi_session/session1/recovery_tmo", recovery_tmo);
+	daemon_begin(&daemon, root, answers);
+	pathctl_main((int)ARRAY_SIZE(words), words, file, stderr);
+	daemon_end(&daemon);
+	unlink(daemon.path);
+	fclose(file);
+	count = strstr(out, "\"recovery_tmo\"") != NULL;
+	free(out);
+	return count;
+}
+
+static void long_recovery_timeout_for_a_plain_disk_causes_no_warning(void **state)
+{
+	put_good_machine(*state);
+	put_good_daemon(*state);
+	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
+	assert_int_equal(count_recovery_warnings(*state, "120\n"), 1); /* sdd is on another session */
+	put(*state, SESSION "/target3:0:0/3:0:0:2/block/sdd/device/timeout", "30\n");
+	assert_int_equal(count_recovery_warnings(*state, "120\n"), 0);
+	assert_int_equal(count_recovery_warnings(*state, "5\n"), 1);
+}
+
 #define PATH(map, interface) "{\"map\":\"" map "\",\"interface\":\"" interface "\"}"
 #define SESSION_FROM(from, portal) \
 	"{\"target\":\"t\",\"portal\":\"" portal "\",\"tag\":1,\"from\":\"" from "\",\"interface\":\"" from "\"}"
@@ -670,6 +708,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROOT_TEST(a_good_machine_lacks_the_daemon_only),
 		ROOT_TEST(a_running_daemon_is_looked_at),
+		ROOT_TEST(long_recovery_timeout_for_a_plain_disk_causes_no_warning),
 		ROOT_TEST(storage_with_one_way_is_told),
 		ROOT_TEST(maps_that_one_interface_takes_down_are_told),
 		ROOT_TEST(interfaces_in_one_subnet_are_looked_at),

@@ -1205,6 +1205,144 @@ static void logins_go_through_the_kernel(void **state)
 	rig_heard(&rig, "login open 1; login send 1; login close 1; ");
 }
 
+/* ---- disks that are in use without a map ---- */
+
+#define PLAIN 2 /* index of sdc, LUN 6 of session 1 */
+
+static struct rig_disk *add_plain_disk(void)
+{
+	rig_disk(&rig, PLAIN, 1, 6, SECTORS);
+	return &rig.disks[PLAIN];
+}
+
+static void assert_plain_disk(const char *name, uint32_t timeout_s)
+{
+	struct plane_session_stats stats;
+
+	assert_true(plane_kernel.session_stats(rig.plane, 1, &stats));
+	assert_string_equal(stats.plain_disk, name);
+	assert_int_equal(stats.recovery_timeout_s, timeout_s);
+}
+
+/* Adopts session 1, whose LUN 5 is in an existing map. @found: 0 if it is logged in, 1 if not */
+static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
+{
+	plane_kernel.found(rig.plane, remember, &rig);
+	rig_disk(&rig, 0, 1, 5, SECTORS);
+	rig.given_paths[0][0].device = rig.disks[0].disk.device;
+	rig.given[0].path_count = 1;
+	rig.recovery_timeout_s = recovery_timeout_s;
+	assert_int_equal(adopt(1, 1, rig.keys[found]), 0);
+	if (found == 0)
+		rig_attached(&rig, 1, 1);
+}
+
+static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
+{
+	plane_kernel.found(rig.plane, remember, &rig);
+	rig_disk(&rig, 0, 1, 5, SECTORS);
+	add_plain_disk()->held = true;
+	rig.recovery_timeout_s = 900;
+	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
+	rig_attached(&rig, 1, 1);
+	assert_plain_disk("", 0);
+	rig_map(1, paths, 1, 5);
+	publish(1, 1);
+	assert_plain_disk("sdc", 900);
+	rig.log[0] = '\0';
+	rig_down(&rig, 1, 1);
+	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
+	rig_heard(&rig, "fail 1; down 1 lost; ");
+}
+
+static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
+{
+	const struct plane_login_events none = { 0 };
+	uint64_t lun;
+
+	add_plain_disk()->held = true;
+	rig_down(&rig, 1, 1);
+	rig_heard(&rig, "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 1);
+	assert_int_equal(lun, 6);
+	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, NULL), 0);
+	rig_heard(&rig, "login open 1; ");
+}
+
+/* A table load suspends the map, which would then wait for the blocked I/O. */
+static void table_loads_are_deferred_while_a_plain_disk_waits(void **state)
+{
+	add_plain_disk()->hidden_user = true;
+	rig_down(&rig, 1, 1);
+	publish(1, 2);
+	assert_true(rig.given[1].holds_io);
+	rig_up(&rig, 1, 3);
+	assert_false(rig.given[1].holds_io);
+}
+
+static void unused_disks_and_other_devices_keep_fast_failover(void **state)
+{
+	add_plain_disk();
+	rig_disk(&rig, 3, 1, 7, SECTORS);
+	rig.disks[3].disk.device = 0; /* an enclosure */
+	rig_disk(&rig, 4, 1, 8, SECTORS);
+	rig.disks[4].held = rig.disks[4].in_use = true; /* by a map that is being loaded */
+	rig_down(&rig, 1, 1);
+	rig_heard(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	assert_plain_disk("", 0);
+}
+
+static void poll_updates_the_timeout_when_use_begins_or_ends(void **state)
+{
+	add_plain_disk()->held = true;
+	rig_down(&rig, 1, 1);
+	rig_up(&rig, 1, 3);
+	rig.disks[PLAIN].held = false;
+	rig_disk(&rig, 3, 2, 6, SECTORS);
+	rig.disks[3].held = true;
+	rig_run(&rig, 5100);
+	rig_heard(&rig, "hold 1 for 6 s; hold 2 for 120 s; ");
+	assert_plain_disk("", 0);
+}
+
+static void map_io_is_released_when_the_long_timeout_expires(void **state)
+{
+	add_plain_disk()->hidden_user = true;
+	adopt_with_map(0, 7);
+	rig.log[0] = '\0';
+	rig_down(&rig, 1, 1);
+	rig_run(&rig, 6000);
+	rig_heard(&rig, "down 1 lost; ");
+	rig_run(&rig, 1100);
+	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; ");
+}
+
+/* 16 s is what the previous daemon used to extend a hold. */
+static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
+{
+	add_plain_disk()->held = true;
+	adopt_with_map(1, 16);
+	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
+	assert_non_null(strstr(rig.log, "adopt 1 of 2;"));
+	assert_string_equal(strstr(rig.log, "hold"), "hold 1 for 120 s; hold what 1 lost for 120 s; ");
+}
+
+static void old_writes_are_ignored_if_the_adopted_timeout_is_short(void **state)
+{
+	add_plain_disk()->hidden_user = true;
+	adopt_with_map(0, 6);
+	assert_plain_disk("", 0);
+}
+
+static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
+{
+	rig.no_found_maps = true;
+	rig_up(&rig, 1, 1);
+	add_plain_disk();
+	plane_kernel.unit_release(rig.plane, 1, 6);
+	rig_heard(&rig, "hold 1 for 120 s; ");
+}
+
 #define ALONE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define MAPPED(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
 #define FOUND(name) cmocka_unit_test_setup_teardown(name, set_up_found, tear_down)
@@ -1278,6 +1416,15 @@ int main(void)
 		FOUND(a_failed_session_is_drained_after_adoption_if_its_map_has_no_path),
 		FOUND(disks_that_are_used_as_they_are_stay_so),
 		FOUND(the_io_of_disks_that_are_used_as_they_are_has_its_own_time),
+		FOUND(first_map_keeps_the_adopted_timeout_of_a_mounted_disk),
+		MAPPED(disk_mounted_just_before_an_outage_waits_for_the_login),
+		MAPPED(table_loads_are_deferred_while_a_plain_disk_waits),
+		MAPPED(unused_disks_and_other_devices_keep_fast_failover),
+		MAPPED(poll_updates_the_timeout_when_use_begins_or_ends),
+		FOUND(map_io_is_released_when_the_long_timeout_expires),
+		FOUND(restart_in_an_outage_does_not_fail_a_mounted_disk),
+		FOUND(old_writes_are_ignored_if_the_adopted_timeout_is_short),
+		ALONE(excluded_disk_gives_a_new_session_the_long_timeout),
 		FOUND(a_port_of_another_transport_is_adopted),
 		ALONE(other_disks_of_a_unit_are_kept_from_others),
 		ALONE(other_disks_are_for_all_when_a_logout_was_forced),

@@ -246,6 +246,30 @@ static void status_names_problems_with_hints(void **state)
 	      "    hint: look\n");
 }
 
+static void status_lists_sessions_with_slow_failover(void **state)
+{
+	check(status_print,
+	      "{\"version\":\"0.1.0\",\"plane\":\"kernel\",\"node\":\"iqn.a\",\"pid\":7,"
+	      "\"started_us\":1700000000000000,\"state\":\"ok\",\"counts\":{},\"slow_failover\":["
+	      "{\"session\":1,\"disk\":\"sdb\",\"timeout_s\":120},{\"session\":2,\"disk\":\"sdc\"}]}",
+	      true,
+	      "pathd 0.1.0  ok\n"
+	      "daemon    kernel plane, pid 7, up 1m 40s\n"
+	      "node      iqn.a\n"
+	      "portals   0\n"
+	      "targets   0, 0 persistent logins\n"
+	      "sessions  0, 0 up\n"
+	      "paths     0, 0 usable\n"
+	      "maps      0, 0 ok, 0 degraded, 0 without a path\n"
+	      "clients   0\n"
+	      "slow failover\n"
+	      "  session 1: sdb is in use without a map, so I/O in flight on the session's maps "
+	      "waits up to 120 s before it fails over\n"
+	      "  session 2: sdc is in use without a map, so I/O in flight on the session's maps "
+	      "waits until the session recovers\n"
+	      "    hint: use such a LUN through a map, or move it to a separate target\n");
+}
+
 static void status_begins_with_a_fence(void **state)
 {
 	setenv("TZ", "UTC", 1);
@@ -426,6 +450,7 @@ int main(void)
 		cmocka_unit_test(keys_are_a_table),
 		cmocka_unit_test(maps_are_a_table),
 		cmocka_unit_test(status_names_problems_with_hints),
+		cmocka_unit_test(status_lists_sessions_with_slow_failover),
 		cmocka_unit_test(status_begins_with_a_fence),
 		cmocka_unit_test(what_would_be_lost_is_named),
 		cmocka_unit_test(a_session_leaves_by_the_interface_that_the_daemon_tells),

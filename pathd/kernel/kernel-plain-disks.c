@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Find plain disks: disks of an iSCSI session that are in use without a map. The kernel sends no
+ * event when a disk comes into use, so sessions with maps are polled, and checked again when their
+ * connection fails. kernel-hold.c chooses the recovery timeout from the result.
+ */
+#include "kernel.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+#include "manager/timer.h"
+
+#define POLL_MS 5000 /* our limit: how long recovery_tmo and the status may be out of date */
+
+static bool is_in_use(struct plane *plane, const struct kernel_session *session,
+		      const struct disk *disk, bool probe)
+{
+	const struct kernel_path *path = kernel_path_of_unit(plane, session->session_id, disk->lun, NULL);
+
+	/* The common case needs no system call. */
+	if (path && dm_maps_has_device(plane->kernel_maps, path->map->map_id, disk->device))
+		return false;
+	if (!disks_is_plain(plane->disks, disk->device)) {
+		disks_ignore_writes(plane->disks, disk->device);
+		return false;
+	}
+	if (dm_maps_device_held(plane->kernel_maps, disk->device)) {
+		disks_ignore_writes(plane->disks, disk->device);
+		/* The holder may be a map whose table another thread has just loaded. */
+		return disks_is_plain(plane->disks, disk->device);
+	}
+	/* An O_EXCL probe must not collide with the table load that is about to take the disk. */
+	if (path && !path->map->refused)
+		return false;
+	return disks_has_hidden_user(plane->disks, disk->device, probe);
+}
+
+/* Returns the session's LUNs, which the caller frees, or NULL if out of memory. */
+static uint64_t *list_luns(struct plane *plane, const struct kernel_session *session, size_t *count)
+{
+	uint64_t *luns;
+
+	*count = disks_luns(plane->disks, &session->port, NULL, 0);
+	luns = calloc(*count + 1, sizeof(*luns));
+	if (luns)
+		disks_luns(plane->disks, &session->port, luns, *count);
+	return luns;
+}
+
+static void find_plain_disk(struct plane *plane, struct kernel_session *session, bool probe)
+{
+	size_t count;
+	cleanup(freep) uint64_t *luns = list_luns(plane, session, &count);
+	struct disk disk;
+
+	if (!luns)
+		return;
+	session->plain.disk[0] = '\0';
+	/* Visit every disk, because each check also samples the disk's write counter. */
+	for (size_t i = 0; i < count; i++)
+		if (disks_find(plane->disks, &session->port, luns[i], &disk) && disk.device != 0 &&
+		    is_in_use(plane, session, &disk, probe) && !session->plain.disk[0])
+			snprintf(session->plain.disk, sizeof(session->plain.disk), "%s", disk.name);
+}
+
+void kernel_plain_disks_check(struct plane *plane, struct kernel_session *session)
+{
+	find_plain_disk(plane, session, false);
+	timer_set_earlier(plane->plain_poll,
+			  loop_now_ms(sd_event_source_get_event(plane->plain_poll)) + POLL_MS);
+}
+
+void kernel_plain_disks_ignore_writes(struct plane *plane, const struct kernel_session *session)
+{
+	size_t count;
+	cleanup(freep) uint64_t *luns = list_luns(plane, session, &count);
+	struct disk disk;
+
+	for (size_t i = 0; luns && i < count; i++)
+		if (disks_find(plane->disks, &session->port, luns[i], &disk) && disk.device != 0)
+			disks_ignore_writes(plane->disks, disk.device);
+}
+
+int kernel_plain_disks_on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct plane *plane = owner;
+	struct kernel_session *session;
+
+	list_for_each(session, &plane->session_list, node) {
+		if (!session->mapped)
+			continue;
+		timer_set(source, loop_now_ms(sd_event_source_get_event(source)) + POLL_MS);
+		if (session->state != KERNEL_SESSION_UP)
+			continue;
+		find_plain_disk(plane, session, true);
+		kernel_hold_update_timeout(plane, session);
+	}
+	return 0;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Detect users of a disk that appear neither in sysfs nor in the mount table. ZFS and mounts in
+ * containers open the disk exclusively, which an O_EXCL probe detects. A virtual machine or a
+ * database may open it without O_EXCL, and then only the write counter shows the use. Reads are no
+ * evidence, because udev, blkid and LVM read every disk.
+ * Source: Linux Documentation/block/stat.rst.
+ */
+#include "usage.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "disks-private.h"
+#include "manager/timer.h"
+
+bool disks_is_plain(const struct disks *disks, dev_t device)
+{
+	const struct unit *sdev = disk_table_find_device(&disks->table, device);
+	struct disk_address address;
+
+	if (!sdev || sdev->ending)
+		return false;
+	address = unit_address(sdev);
+	return sysfs_exists(&address, "block/", sdev->block_name) &&
+	       !sysfs_is_mapped(&address, sdev->block_name);
+}
+
+static void ignore_writes(struct disk_usage *usage)
+{
+	usage->skip_writes = true;
+	usage->busy_until_ms = 0;
+}
+
+void disks_ignore_writes(struct disks *disks, dev_t device)
+{
+	struct unit *sdev = disk_table_find_device(&disks->table, device);
+
+	if (sdev)
+		ignore_writes(&sdev->usage);
+}
+
+static bool read_counters(const struct unit *sdev, uint64_t *reads, uint64_t *writes)
+{
+	const struct disk_address address = unit_address(sdev);
+	char file[64], text[400];
+
+	snprintf(file, sizeof(file), "block/%s/stat", sdev->block_name);
+	return sysfs_read_attribute(&address, file, text, sizeof(text)) &&
+	       sscanf(text, "%" SCNu64 " %*u %*u %*u %" SCNu64, reads, writes) == 2;
+}
+
+bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
+{
+	struct unit *sdev = disk_table_find_device(&disks->table, device);
+	const uint64_t now_ms = loop_now_ms(disks->event);
+	struct disk_usage *usage;
+	uint64_t reads, writes;
+
+	if (!sdev || !read_counters(sdev, &reads, &writes))
+		return false;
+	usage = &sdev->usage;
+	if (writes != usage->writes && !usage->skip_writes)
+		usage->busy_until_ms = now_ms + DISK_USAGE_WRITE_MS;
+	usage->writes = writes;
+	usage->skip_writes = false;
+	/* A probe can make a simultaneous mount fail with EBUSY, so an idle, free disk gets none. */
+	if (probe && (sdev->held || reads + writes != usage->probed_ios)) {
+		usage->probed_ios = reads + writes;
+		held_probe(disks, sdev);
+	}
+	if (sdev->held)
+		ignore_writes(usage);
+	return sdev->held || now_ms < usage->busy_until_ms;
+}
