@@ -46,8 +46,13 @@ static void run_until(struct story *story, int wanted, uint64_t until_ms)
 		const uint64_t passed_ms = now_ms() - story->start_ms;
 
 		for (int i = 0; i < COUNT; i++) {
-			if (story->cookies[i] <= 0 || story->done_ms[i] ||
-			    !nbd_aio_command_completed(story->nbd, (uint64_t)story->cookies[i]))
+			int completed;
+
+			if (story->cookies[i] <= 0 || story->done_ms[i])
+				continue;
+			completed = nbd_aio_command_completed(story->nbd, (uint64_t)story->cookies[i]);
+			assert_int_not_equal(completed, -1);
+			if (!completed)
 				continue;
 			story->done_ms[i] = passed_ms;
 			story->place[i] = ++story->completed;

@@ -2,6 +2,7 @@
 #include "rig.h"
 
 #include <arpa/inet.h>
+#include <err.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -310,7 +311,8 @@ struct plane_result rig_execute(struct rig *rig, struct plane_command *command)
 	command->done = on_executed;
 	command->owner = &waited;
 	plane_engine.execute(rig->plane, command);
-	rig_run(rig, is_done, &waited, 20000);
+	if (!rig_run(rig, is_done, &waited, 20000))
+		errx(1, "a SCSI command did not complete within 20 s");
 	return waited.result;
 }
 
