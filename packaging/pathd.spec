@@ -78,7 +78,7 @@ Puts pathd into the initramfs when dracut makes the next one: see pathd-boot(7).
 # What Debian's postinst and prerm do, and why.
 %post
 %systemd_post pathd.service pathd-metrics.socket pathd-volumes.service
-if [ $1 -gt 1 ] && pathctl status 2>/dev/null | grep -q '^daemon *kernel plane'; then
+if [ $1 -gt 1 ] && pathctl status --json 2>/dev/null | grep -q '"plane": *"kernel"'; then
     systemctl daemon-reload
     if %{_sbindir}/pathd --check-config; then
         systemctl try-restart pathd.service
@@ -89,7 +89,7 @@ fi || :
 
 %preun
 if [ $1 -eq 0 ]; then
-    clients=$(pathctl status 2>/dev/null | sed -n 's/^clients *//p')
+    clients=$(pathctl status --json 2>/dev/null | sed -n 's/.*"clients": *\([0-9]*\).*/\1/p')
     if [ "${clients:-0}" != 0 ]; then
         echo "pathd stays: its maps are in use (pathctl map list). Unmount what is on them first." >&2
         exit 1

@@ -16,8 +16,8 @@ print_names() { # BUILD
 		for option in $options; do
 			case $option in --json | --socket= | --timeout= | --ascii | --help) continue ;; esac # of all
 			printf '%s\n' "pathctl $noun${verb:+ $verb} ${option%=}"
-			[ "$option" != --output= ] || "$1/tools/pathctl" $noun $verb --output '' 2>&1 |
-				sed -n 's/^hint: allowed: //p' | tr , '\n' |
+			[ "$option" != --output= ] || "$1/tools/pathctl" $noun $verb --output '' --json 2>/dev/null |
+				jq -r '.parameters.allowed[]' |
 				sed "s/^ */pathctl $noun${verb:+ $verb} --output /"
 		done
 	done

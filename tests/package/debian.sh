@@ -166,18 +166,18 @@ says "upgrade in the engine plane: the old version runs on" 'old version runs on
 	while_it_runs '' "${upgrade[@]}"
 equals "and is left alone" "$(grep -E 'start|stop' "$root/asked" | grep -v pr-helper)" ""
 another_version
-check "upgrade in the kernel plane" while_it_runs 's/engine plane/kernel plane/' "${upgrade[@]}"
+check "upgrade in the kernel plane" while_it_runs 's/"plane": "engine"/"plane": "kernel"/' "${upgrade[@]}"
 equals "the new version starts" "$(grep -E 'start|stop' "$root/asked" | grep -v pr-helper)" "try-restart pathd.service"
 another_version
 says "upgrade with a mistake in the configuration: the old version runs on" 'one of before runs on' \
-	while_it_runs 's/engine plane/kernel plane/' \
+	while_it_runs 's/"plane": "engine"/"plane": "kernel"/' \
 	sh -c 'echo "[portl]" >>/etc/pathd/pathd.conf; exec "$@"' - "${upgrade[@]}"
 equals "and is left alone" "$(grep -E 'start|stop' "$root/asked" | grep -v pr-helper)" ""
 sed -i '/portl/d' "$root/etc/pathd/pathd.conf"
 check "the configuration is the administrator's" grep -q '^# mine' "$root/etc/pathd/pathd.conf"
 
 refused "maps in use: it is not removed" 'maps are in use' 1 \
-	while_it_runs 's/^clients .*/clients   1/' dpkg -r pathd-cluster pathd
+	while_it_runs 's/"clients": 0/"clients": 1/' dpkg -r pathd-cluster pathd
 equals "and runs on" "$(grep 'stop pathd.service' "$root/asked")" ""
 mkdir -p "$root/run/pathd/claimed"
 touch "$root/run/pathd/claimed/session1"

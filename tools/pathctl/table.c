@@ -103,6 +103,27 @@ static const char *choose(const struct table *table, const char *names, struct c
 	}
 }
 
+/* The JSON form of an unknown column. Shell completion reads the column names from it. */
+static void print_column_error(FILE *out, const struct table *table)
+{
+	struct json_object *error = must(json_object_new_object());
+	struct json_object *parameters = must(json_object_new_object());
+	struct json_object *allowed = must(json_object_new_array());
+
+	for (const struct column *column = table->columns; column->heading; column++) {
+		char name[32];
+
+		format_name(column, name, sizeof(name));
+		json_object_array_add(allowed, json_object_new_string(name));
+	}
+	give_text(parameters, "what", "--output");
+	json_object_object_add(parameters, "allowed", allowed);
+	give_text(error, "error", "org.pathd.InvalidValue");
+	json_object_object_add(error, "parameters", parameters);
+	print_json(out, error);
+	json_object_put(error);
+}
+
 enum status table_choose(struct context *context, const struct arguments *arguments,
 			 const struct table *table)
 {
@@ -115,6 +136,8 @@ enum status table_choose(struct context *context, const struct arguments *argume
 	wrong = names ? choose(table, names, &choice) : NULL;
 	if (!wrong)
 		return STATUS_DONE;
+	if (context->json)
+		print_column_error(context->screen.out, table);
 	for (const struct column *column = table->columns; column->heading; column++) {
 		char name[32];
 
