@@ -13,10 +13,10 @@ members_dep = declare_dependency(
   dependencies : json_dep,
 )
 
-# What pathctl must know of a cause, too: libc only.
+# The tables of causes and events. pathctl links them too, so they depend only on libc.
 causes_lib = static_library(
   'causes',
-  files('control/cause-table.c'),
+  files('control/cause-table.c', 'manager/event-table.c'),
   include_directories : include_dir,
   gnu_symbol_visibility : 'hidden',
 )

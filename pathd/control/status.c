@@ -70,6 +70,18 @@ add_problem(struct json_object *problems, int code, const char *hint, const char
 	return problem;
 }
 
+/* Identify a problem for programs by the name of the corresponding event. */
+static void put_event(struct json_object *problem, enum event event)
+{
+	put_text(problem, "event", event_row(event, NULL, NULL)->name);
+}
+
+static void put_cause(struct json_object *problem, const struct fault *fault)
+{
+	if (fault)
+		put_text(problem, "cause", cause_row(fault)->name);
+}
+
 /* Since when is said by who prints it. */
 static void tell_loss(const struct manager_loss *loss, char *out, size_t size)
 {
@@ -125,7 +137,7 @@ static void add_refused(struct json_object *problems, const struct manager_map_v
 	snprintf(hint, sizeof(hint),
 		 "when that has ended the map is made by itself; use /dev/mapper/%s from then on",
 		 view->name);
-	add_problem(problems, EBUSY, hint, what, "%s", reason);
+	put_event(add_problem(problems, EBUSY, hint, what, "%s", reason), EVENT_MAP_NOT_MADE);
 }
 
 static void add_removed(struct json_object *problems, const struct manager_map_view *view)
@@ -243,16 +255,18 @@ static void session_problem(void *owner, const struct manager_session_view *view
 {
 	char what[24];
 	char more[64];
+	struct json_object *problem;
 
 	if (!is_out(view) || !view->awaited || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "session %u", view->id);
 	snprintf(more, sizeof(more), "`pathctl session show %u` tells more", view->id);
-	add_problem(owner, ENOTCONN,
-		    view->last_fault ? cause_row(view->last_fault)->remedy : more, what,
-		    "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
-		    *view->from ? " from " : "", view->from, *view->last_error ? ": " : "",
-		    view->last_error);
+	problem = add_problem(owner, ENOTCONN,
+			      view->last_fault ? cause_row(view->last_fault)->remedy : more, what,
+			      "not logged in to %s at %s%s%s%s%s", view->target, view->portal,
+			      *view->from ? " from " : "", view->from, *view->last_error ? ": " : "",
+			      view->last_error);
+	put_cause(problem, view->last_fault);
 }
 
 static void unmet_login_problem(void *owner, const struct manager_unmet_login_view *view)
@@ -295,24 +309,25 @@ static void ipsec_problem(void *owner, const char *portal, const struct fault *f
 	if (!fault || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "ipsec %s", portal);
-	add_problem(owner, ENOTCONN, cause_row(fault)->remedy, what, "%s", fault->text);
+	put_cause(add_problem(owner, ENOTCONN, cause_row(fault)->remedy, what, "%s", fault->text), fault);
 }
 
 static void refusal_problem(void *owner, const struct manager_refusal_view *view)
 {
-	struct json_object *problems = owner;
+	struct json_object *problem;
 
-	if (!has_room(problems))
+	if (!has_room(owner))
 		return;
-	add_problem(problems, EUCLEAN, view->hint, view->object, "%s", view->reason);
-	put_number(json_object_array_get_idx(problems, json_object_array_length(problems) - 1),
-		   "since_us", view->since_us);
+	problem = add_problem(owner, EUCLEAN, view->hint, view->object, "%s", view->reason);
+	put_number(problem, "since_us", view->since_us);
+	put_event(problem, view->event);
 }
 
 static void neighbour_problem(void *owner, const char *text)
 {
-	add_problem(owner, EBUSY, "`pathctl doctor` tells more about others who manage disks",
-		    "neighbours", "%s", text);
+	put_event(add_problem(owner, EBUSY, "`pathctl doctor` tells more about others who manage disks",
+			      "neighbours", "%s", text),
+		  EVENT_NEIGHBOUR);
 }
 
 /* Comes first: it is why much else is as it is. */
@@ -354,8 +369,9 @@ static void on_status(struct call *call)
 	manager_status(manager, &status);
 	add_fence(problems, &status);
 	if (status.config_mistake && *status.config_mistake)
-		add_problem(problems, EINVAL, "mend the file, then `pathctl reload`; until then nothing new in it "
-			    "counts", "configuration", "%s", status.config_mistake);
+		put_event(add_problem(problems, EINVAL, "mend the file, then `pathctl reload`; until then nothing new in it "
+				      "counts", "configuration", "%s", status.config_mistake),
+			  EVENT_CONFIG_REFUSED);
 	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem, problems);
 	manager_visit_troubled_maps(manager, PROBLEMS_MAX, map_problem, problems);
 	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);

@@ -192,7 +192,7 @@ static bool is_for_us(const struct manager *manager, const struct plane_found *f
 	}
 	if (found->ours || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
-	events_emit(manager->events,
+	events_tell(manager->events, EVENT_SESSION_NOT_ADOPTED,
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL, NULL },
 		    "the kernel's session to %s is not pathd's and is left alone; to take such "
 		    "sessions over, end iscsid and set adopt=all in [daemon] of pathd.conf",

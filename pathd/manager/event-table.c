@@ -192,6 +192,103 @@ static const struct event_row rows[] = {
 	  "was sent over another could land late. Mostly the node has no ids yet (`pathctl node "
 	  "show`); `pathctl pr status @PATHD_OBJECT@` tells what is missing. See "
 	  "pathd-cluster(7)." },
+	{ EVENT_PORT_GROUP_SWITCHED, NULL, NULL, "port-group-switched",
+	  "249839f05b1049b3a98d5d99f31a518c",
+	  "Map @PATHD_OBJECT@ has switched to another target port group",
+	  "pathd sent SET TARGET PORT GROUPS to fail over, to fail back, or because of `pathctl "
+	  "map switch`. No action is needed. See alua-switch in pathd.conf(5)." },
+	{ EVENT_PORT_GROUP_SWITCH_FAILED, NULL, NULL, "port-group-switch-failed",
+	  "2ee4d4e8ab7c46d19d662b8fc5763ea8",
+	  "Map @PATHD_OBJECT@ cannot switch to another target port group",
+	  "SET TARGET PORT GROUPS failed, and pathd retries it. If the map has no usable path, "
+	  "restore a path to the active port group, or move the LUN with the array's own tools." },
+	{ EVENT_PORT_GROUP_CONTENDED, NULL, NULL, "port-group-contended",
+	  "a716be2111fc403bb74100d5e34e647b",
+	  "Map @PATHD_OBJECT@ competes with another host for the active port group",
+	  "Another host repeatedly activates a port group to which this host has no path, so "
+	  "pathd has stopped switching the LUN back. Give all hosts paths to the same port "
+	  "groups. `pathctl map switch @PATHD_OBJECT@` switches the LUN anyway." },
+	{ EVENT_PATH_TIMEOUT_EXTENDED, NULL, NULL, "path-timeout-extended",
+	  "b0d798a4fe154726845291be0970a6dd",
+	  "The path timeout of map @PATHD_OBJECT@ was extended",
+	  "Writes timed out again after they were resent, which suggests a slow disk rather than "
+	  "a failed path. Check the load on the array. If such delays are normal, increase "
+	  "path-timeout in pathd.conf(5)." },
+	{ EVENT_CACHE_NOT_FLUSHED, NULL, NULL, "cache-not-flushed",
+	  "89904f2949a745bf9edde7f49f37af23",
+	  "Map @PATHD_OBJECT@ was detached without a cache flush",
+	  "SYNCHRONIZE CACHE failed or could not be sent. Recent writes may exist only in the "
+	  "write cache of the array. To flush them, attach the LUN and detach it again when a "
+	  "path is usable." },
+	{ EVENT_LUN_SKIPPED, NULL, NULL, "lun-skipped",
+	  "3337cbdda7604d70b2b8007f49004e7d",
+	  "Session @PATHD_OBJECT@ does not use some of its LUNs",
+	  "The target reports a LUN that is not a disk, is a management LUN, uses an unsupported "
+	  "addressing method, or exceeds the limit per session. `pathctl session show "
+	  "@PATHD_OBJECT@` lists these LUNs." },
+	{ EVENT_LUN_SCAN_FAILED, NULL, NULL, "lun-scan-failed",
+	  "8776cc5595744b5fbf327756b063e629",
+	  "The LUNs at portal @PATHD_OBJECT@ cannot be listed",
+	  "REPORT LUNS failed, so new LUNs are not detected. pathd retries the command. If the "
+	  "failure persists, check the log of the target." },
+	{ EVENT_LUN_REASSIGNED, NULL, NULL, "lun-reassigned",
+	  "2267b00902b2406caf9758e1ab39404b",
+	  "Path @PATHD_OBJECT@ has a different WWID than when it was attached or detached",
+	  "The array has assigned the LUN to a different logical unit, so the earlier `pathctl "
+	  "unit attach` or `pathctl unit detach` no longer applies. Repeat the command if it "
+	  "should apply to the new logical unit." },
+	{ EVENT_WWID_MISMATCH, NULL, NULL, "wwid-mismatch",
+	  "e734343fcad44c6687f900f8cc76c945",
+	  "The kernel reports a different WWID for path @PATHD_OBJECT@",
+	  "The WWID that pathd read from the LUN differs from the one that the kernel has for the "
+	  "SCSI device. Check whether the LUN was reassigned on the array." },
+	{ EVENT_TARGET_SHARES_LUNS, NULL, NULL, "target-shares-luns",
+	  "0478561f823448b5a4b251245c5805e6",
+	  "Target @PATHD_OBJECT@ presents the same LUNs as another target",
+	  "pathd combines the paths through both targets in the same maps. This is normal for "
+	  "arrays that have one target per port. See join in pathd.conf(5)." },
+	{ EVENT_SESSION_FLAPPING, NULL, NULL, "session-flapping",
+	  "9b79a0728e384d5e93c75a82d2379005",
+	  "Session @PATHD_OBJECT@ repeatedly fails soon after login",
+	  "pathd reconnects with increasing delays. The message includes the last error. Check "
+	  "the network, including its MTU, and the log of the target." },
+	{ EVENT_INITIATOR_NAME_CONFLICT, NULL, NULL, "initiator-name-conflict",
+	  "a902546bf0974846b7dc3f3bb95e62f1",
+	  "Another host may be using the initiator name of session @PATHD_OBJECT@",
+	  "The target repeatedly closes the session soon after login. A target does this if "
+	  "another host logs in with the same initiator name and ISID. Compare `pathctl node "
+	  "show` on all hosts, and give each host a unique name." },
+	{ EVENT_SESSION_NOT_ADOPTED, NULL, NULL, "session-not-adopted",
+	  "44c5171405894c83b745b25d09555cb4",
+	  "A kernel session to portal @PATHD_OBJECT@ belongs to another program",
+	  "pathd did not create the session and does not manage it. To adopt such sessions, stop "
+	  "iscsid and see adopt in pathd.conf(5)." },
+	{ EVENT_SESSION_REINSTATED_ELSEWHERE, NULL, NULL, "session-reinstated-elsewhere",
+	  "ebb87b1eec294776be8072ff1ea0541b",
+	  "Session @PATHD_OBJECT@ was reinstated through another portal or interface",
+	  "After the connection failed, pathd logged in by another route so that the target would "
+	  "finish or abort the unacknowledged writes. No action is needed." },
+	{ EVENT_PREVIOUS_LOGIN_SETTINGS_USED, NULL, NULL, "previous-login-settings-used",
+	  "70a3d6c2d6dc421e8b78e0a88751e5bd",
+	  "Session @PATHD_OBJECT@ logged in with its previous name or credentials",
+	  "The target rejected the new initiator name or CHAP credentials and accepted the "
+	  "previous ones. Update the configuration of the target." },
+	{ EVENT_RESERVATION_KEY_CHANGED, NULL, NULL, "reservation-key-changed",
+	  "66d976f76fcd4f98b3887b3d6250d41d",
+	  "The reservation key of this node has changed",
+	  "The cluster ID or node ID has changed. Maps that are already registered keep the "
+	  "previous key until you run `pathctl pr rekey`." },
+	{ EVENT_FENCED_NODE_REGISTERED, NULL, NULL, "fenced-node-registered",
+	  "6b217e5b4bd342a2b496aab426f18569",
+	  "A node that may be fenced is still registered on map @PATHD_OBJECT@",
+	  "The LUN is available again, but has the key of a node that is not registered on the "
+	  "LUNs that decide fencing. pathd does not use the map until that node is fenced on it "
+	  "or joins again. See may-be-missing in pathd.conf(5)." },
+	{ EVENT_MISSING_LUN_SKIPPED, NULL, NULL, "missing-lun-skipped",
+	  "94e0edec51974d6884a2408419557ed5",
+	  "An unfence or a forced reservation request skipped the missing map @PATHD_OBJECT@",
+	  "The LUN is unavailable and is listed in may-be-missing, so the request completed without "
+	  "it. Check `pathctl pr status @PATHD_OBJECT@` when the LUN is available again." },
 	{ EVENT_NEIGHBOUR, NULL, NULL, "neighbour",
 	  "29022e08ad5e42b7bcfc80710bbddf24",
 	  "Another program manages disks of pathd",

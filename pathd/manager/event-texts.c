@@ -107,6 +107,9 @@ static void print_manual(void)
 	       "Other fields are PATHD_PATH, PATHD_SESSION, PATHD_TARGET, PATHD_PORTAL and PATHD_NODE, as "
 	       "what it is about; PATHD_OBJECT and PATHD_NOUN, which all have; and PATHD_FROM and "
 	       "PATHD_TO, the states where one changed.\n"
+	       ".PP\nMatch events by name, not by their text, which may change. In the output of\n"
+	       ".BR \"pathctl status \\-\\-json\" ,\nsome problems have the name of their event in the field\n"
+	       ".BR event ,\nor the cause of a failed login in the field\n.BR cause .\n"
 	       ".SH EVENTS\n");
 	print_events();
 	printf(".SH CAUSES OF FAILURES\n"

@@ -8,7 +8,6 @@ manager_lib = static_library(
     'bindings.c',
     'command-answer.c',
     'command.c',
-    'event-table.c',
     'events.c',
     'manager.c',
     'names.c',

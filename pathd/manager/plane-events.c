@@ -154,7 +154,7 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 		refusal_end(&map->full);
 		return;
 	}
-	refusal_keep(owner, &map->full, "map", map->record->stored.name, why,
+	refusal_keep(owner, &map->full, EVENT_MAP_CROWDED, "map", map->record->stored.name, why,
 		     "end clients that nobody needs, or set a greater number there and start pathd anew");
 	if (map->full_told_ms != 0 && now_ms < map->full_told_ms + FULL_TOLD_MS)
 		return;

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/fault.h"
+#include "event-table.h"
 #include "manager.h"
 #include "pathd/dsm-reservation.h"
 #include "pathd/plane.h"
@@ -134,6 +135,7 @@ struct manager_refusal_view {
 	const char *reason;
 	const char *hint; /* what can be done */
 	uint64_t since_us; /* CLOCK_REALTIME */
+	enum event event;  /* identifies the condition */
 };
 
 /**

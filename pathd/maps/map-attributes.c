@@ -193,7 +193,7 @@ static void report_mismatch(struct path *path)
 		snprintf(why, sizeof(why), "not used: it is write-protected, but map %s is writable",
 			 map_name);
 	path_name(path, name);
-	refusal_keep(map->manager, &path->refusal, "path", name, why, hint);
+	refusal_keep(map->manager, &path->refusal, EVENT_PATH_MISMATCH, "path", name, why, hint);
 	if (reported)
 		return;
 	path_note(path, why);

@@ -632,11 +632,12 @@ void map_on_shared(struct map *map, const struct fault *fault)
 	}
 	if (map->config->allow_second_user) { /* the event is that of map_on_trouble() */
 		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s", fault->text);
-		refusal_keep(map->manager, &map->second_user, "map", name, why, "it takes that path when this use has ended");
+		refusal_keep(map->manager, &map->second_user, EVENT_MAP_NOT_MADE, "map", name, why,
+			     "it takes that path when this use has ended");
 		return;
 	}
 	snprintf(why, sizeof(why), "its unit has another user, which destroys data: %.200s",
 		 fault->text);
-	refusal_keep(map->manager, &map->second_user, "map", name, why, hint);
+	refusal_keep(map->manager, &map->second_user, EVENT_UNIT_SHARED, "map", name, why, hint);
 	events_tell(map->manager->events, EVENT_UNIT_SHARED, &subject, "%s; %s", why, hint);
 }

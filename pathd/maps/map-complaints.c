@@ -120,7 +120,7 @@ void map_hear_complaint(struct map *map, const struct dsm_rule *rule)
 	if (!unit_complaint_hear(hearing, count_writes(map, complaint), now_ms))
 		return;
 	map_note(map, words[complaint].text);
-	refusal_keep(map->manager, &map->complaints->shown[complaint], "map",
+	refusal_keep(map->manager, &map->complaints->shown[complaint], words[complaint].event, "map",
 		     map->record->stored.name, words[complaint].text, words[complaint].hint);
 	tell(map, words[complaint].event, words[complaint].level, words[complaint].text,
 	     words[complaint].hint);

@@ -21,7 +21,8 @@ void map_refuse_path(struct path *path, const char *why, const char *hint)
 
 	path_name(path, name);
 	if (hint)
-		refusal_keep(path->nexus->manager, &path->refusal, "path", name, why, hint);
+		refusal_keep(path->nexus->manager, &path->refusal, EVENT_UNIT_LEFT_OUT, "path", name,
+			     why, hint);
 	else
 		refusal_end(&path->refusal);
 	if (path->unplaced && strncmp(path->last_event, why, sizeof(path->last_event) - 1) == 0)
@@ -106,7 +107,7 @@ static void wait_for_another(struct path *path, enum dsm_join another, const str
 		return;
 	path_name(path, name);
 	describe(lookalike, path, why);
-	refusal_keep(manager, &path->refusal, "path", name, why, lookalike_hint);
+	refusal_keep(manager, &path->refusal, EVENT_UNIT_LOOKALIKE, "path", name, why, lookalike_hint);
 }
 
 static const struct config_map *config_of(const struct path *path)
@@ -245,7 +246,7 @@ static void tell_lookalike(struct map *map, const struct map *other, const struc
 
 	describe(other, path, why);
 	map->lookalike = other->id;
-	refusal_keep(manager, &map->refusal, "map", name, why, lookalike_hint);
+	refusal_keep(manager, &map->refusal, EVENT_UNIT_LOOKALIKE, "map", name, why, lookalike_hint);
 	events_tell(manager->events, EVENT_UNIT_LOOKALIKE,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
 		    "%s; %s", why, lookalike_hint);

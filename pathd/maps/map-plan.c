@@ -53,7 +53,7 @@ static void hold_to_failover(struct map *map)
 		return;
 	snprintf(why, sizeof(why), "policy held to failover: it ought to be protected, but %s",
 		 missing);
-	refusal_keep(map->manager, &map->unprotected, "map", name, why, hint);
+	refusal_keep(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
 	events_tell(map->manager->events, EVENT_MAP_UNPROTECTED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
 		    "%s; %s", why, hint);

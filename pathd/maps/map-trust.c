@@ -117,7 +117,7 @@ static void tell_another(const struct map *map, struct nexus *nexus)
 		if (other->told && other->target == nexus->target)
 			return;
 	nexus->told = true;
-	events_emit(map->manager->events,
+	events_tell(map->manager->events, EVENT_TARGET_SHARES_LUNS,
 		    &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
 					     NULL },
 		    "shows units that other targets show, too; the first is map %s",

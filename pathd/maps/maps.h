@@ -355,9 +355,12 @@ void map_remember_target(struct map *map, struct nexus *nexus);
 bool map_record_knows(const struct map_record *record, const char *target_name);
 
 /* refusal.c */
-/** In the status until refusal_end(). @refusal: the owner's; @hint: static, what can be done */
-void refusal_keep(struct manager *manager, struct refusal **refusal, const char *noun,
-		  const char *name, const char *reason, const char *hint);
+/**
+ * In the status until refusal_end(). @refusal: the owner's; @hint: static, what can be done
+ * @event: identifies the condition; must not be EVENT_OF_STATE
+ */
+void refusal_keep(struct manager *manager, struct refusal **refusal, enum event event,
+		  const char *noun, const char *name, const char *reason, const char *hint);
 /** What it is about has another name; NULL: nothing. */
 void refusal_rename(struct refusal *refusal, const char *noun, const char *name);
 /** Nothing when there is none. */

@@ -339,7 +339,7 @@ static void compare_identity(struct path *path)
 		return;
 	path->mistaken = true;
 	path_name(path, name);
-	events_emit(manager->events,
+	events_tell(manager->events, EVENT_WWID_MISMATCH,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
 		    "the unit says that it is %s, the kernel takes it for %s", wwid, text);
 }

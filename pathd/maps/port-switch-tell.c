@@ -13,9 +13,9 @@ static const char *const reasons[] = {
 	[DSM_SWITCH_ORDER] = "by command",
 };
 
-static void emit(struct map *map, enum manager_event_level level, const char *text)
+static void emit(struct map *map, enum event event, enum manager_event_level level, const char *text)
 {
-	events_emit(map->manager->events,
+	events_tell(map->manager->events, event,
 		    &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL }, "%s",
 		    text);
 }
@@ -34,7 +34,7 @@ static void tell_switched(struct map *map)
 
 	snprintf(text, sizeof(text), "switched to port group %u: %s", attempt->group_id,
 		 reasons[attempt->reason]);
-	emit(map, MANAGER_EVENT_NOTICE, text);
+	emit(map, EVENT_PORT_GROUP_SWITCHED, MANAGER_EVENT_NOTICE, text);
 	if (attempt->reason == DSM_SWITCH_ORDER)
 		end_order(map->port_switch, NULL);
 }
@@ -51,10 +51,10 @@ static void tell_failed(struct map *map)
 	if (attempt->reason == DSM_SWITCH_ORDER)
 		end_order(port_switch, &fault);
 	else if (attempt->failures == 1) /* it is asked again and again */
-		emit(map, MANAGER_EVENT_WARNING, fault.text);
+		emit(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, fault.text);
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
-		refusal_keep(map->manager, &port_switch->refusal, "map", map->record->stored.name,
-			     fault.text,
+		refusal_keep(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
+			     "map", map->record->stored.name, fault.text,
 			     "pathd asks again; bring back a path to the active group, or have the "
 			     "storage move the unit");
 }
@@ -64,8 +64,9 @@ static void tell_yielded(struct map *map)
 	static const char why[] = "its unit is switched away again and again: another host needs it in "
 				  "a port group that this one has no path to, and keeps it now";
 
-	emit(map, MANAGER_EVENT_ERROR, why);
-	refusal_keep(map->manager, &map->port_switch->refusal, "map", map->record->stored.name, why,
+	emit(map, EVENT_PORT_GROUP_CONTENDED, MANAGER_EVENT_ERROR, why);
+	refusal_keep(map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
+		     map->record->stored.name, why,
 		     "give all hosts paths to the same port groups; `pathctl map switch` takes the unit");
 }
 

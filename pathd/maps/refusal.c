@@ -11,6 +11,7 @@ struct refusal {
 	char object[PLANE_NAME_MAX + 8];
 	char reason[FAULT_TEXT_MAX];
 	const char *hint;
+	enum event event;
 	uint64_t since_us;
 };
 
@@ -20,8 +21,8 @@ void refusal_rename(struct refusal *refusal, const char *noun, const char *name)
 		snprintf(refusal->object, sizeof(refusal->object), "%s %s", noun, name);
 }
 
-void refusal_keep(struct manager *manager, struct refusal **refusal, const char *noun,
-		  const char *name, const char *reason, const char *hint)
+void refusal_keep(struct manager *manager, struct refusal **refusal, enum event event,
+		  const char *noun, const char *name, const char *reason, const char *hint)
 {
 	if (!*refusal) {
 		*refusal = calloc(1, sizeof(**refusal));
@@ -33,6 +34,7 @@ void refusal_keep(struct manager *manager, struct refusal **refusal, const char 
 	refusal_rename(*refusal, noun, name);
 	snprintf((*refusal)->reason, sizeof((*refusal)->reason), "%s", reason);
 	(*refusal)->hint = hint;
+	(*refusal)->event = event;
 }
 
 void refusal_end(struct refusal **refusal)
@@ -51,7 +53,8 @@ void manager_visit_refusals(struct manager *manager, size_t max,
 
 	list_for_each(refusal, &manager->refusals, node) {
 		const struct manager_refusal_view view = { refusal->object, refusal->reason,
-							   refusal->hint, refusal->since_us };
+							   refusal->hint, refusal->since_us,
+							   refusal->event };
 
 		if (count++ == max)
 			break;

@@ -138,7 +138,7 @@ static void tell_outcast(struct reservation *reservation)
 		return;
 	reservation->outcast = outcast;
 	reservation_key_describe(outcast, reservation->config.key, whose, sizeof(whose));
-	events_emit(reservation->map->manager->events,
+	events_tell(reservation->map->manager->events, EVENT_FENCED_NODE_REGISTERED,
 		    &(struct event_subject){ .level = MANAGER_EVENT_WARNING,
 					     .noun = "reservation",
 					     .object = reservation->map->record->stored.name },

@@ -70,8 +70,8 @@ static bool is_notable(const struct dsm_reservation_order *order)
 }
 
 /* How it ended on one map, or target. */
-static void tell(struct reservation_run *run, const char *object, const char *text,
-		 const struct fault *fault)
+static void report_result(struct reservation_run *run, enum event event, const char *object,
+			  const char *text, const struct fault *fault)
 {
 	char order[64];
 
@@ -79,7 +79,7 @@ static void tell(struct reservation_run *run, const char *object, const char *te
 	command_part(run->command, object, text, fault);
 	name_order(run, order);
 	if (is_notable(&run->order) && !run->old_news)
-		events_emit(run->manager->events,
+		events_tell(run->manager->events, event,
 			    &(struct event_subject){
 				    .level = fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_NOTICE,
 				    .noun = "reservation",
@@ -87,6 +87,12 @@ static void tell(struct reservation_run *run, const char *object, const char *te
 			    },
 			    "%s by %s: %s%s", order, run->who, fault ? "failed: " : "",
 			    fault ? fault->text : text);
+}
+
+static void tell(struct reservation_run *run, const char *object, const char *text,
+		 const struct fault *fault)
+{
+	report_result(run, EVENT_OF_STATE, object, text, fault);
 }
 
 static void free_run(struct reservation_run *run)
@@ -235,7 +241,8 @@ static bool do_without(struct reservation_run *run, const struct map *map)
 		return true;
 	}
 	run->counted = true;
-	tell(run, map->record->stored.name, "missing, as it may be: nothing was done", NULL);
+	report_result(run, EVENT_MISSING_LUN_SKIPPED, map->record->stored.name,
+		      "missing, as it may be: nothing was done", NULL);
 	return true;
 }
 

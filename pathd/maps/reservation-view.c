@@ -177,6 +177,7 @@ static struct json_object *describe_path(const struct path *path,
 	put_text(out, "registration",
 		 registration_name(nexus ? nexus->registration : DSM_REGISTRATION_UNKNOWN));
 	put_flag(out, "admitted", path->registered);
+	/* "down" is part of the API: fence_pathd compares with it. */
 	put_text(out, "reason", !nexus || nexus->path.nexus == 0 ? "down" : nexus->reason);
 	return out;
 }

@@ -176,7 +176,7 @@ static void end_scan(struct task *task, const struct fault *fault)
 	nexus->scan = NULL;
 	nexus->scan_again = false;
 	if (fault) {
-		events_emit(nexus->manager->events,
+		events_tell(nexus->manager->events, EVENT_LUN_SCAN_FAILED,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "session",
 						     nexus->portal, NULL, NULL },
 			    "cannot list the units of %s: %s", nexus->target, fault->text);

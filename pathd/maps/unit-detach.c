@@ -137,7 +137,7 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 		map_show(map);
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
 	if (ended && unflushed[0]) { /* who asked may be gone */
-		events_emit(manager->events,
+		events_tell(manager->events, EVENT_CACHE_NOT_FLUSHED,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name, NULL, NULL },
 			    "detached; %s", unflushed);
 		pass_on_cache(detach);

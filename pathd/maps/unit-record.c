@@ -151,7 +151,7 @@ bool unit_may_stay(const struct path *path)
 		return record->stored.wanted;
 	}
 	path_name(path, name);
-	events_emit(manager->events,
+	events_tell(manager->events, EVENT_LUN_REASSIGNED,
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "path", name, NULL, NULL },
 		    "LUN %u of %s leads to another unit than when it was %s", record->stored.lun,
 		    path->nexus->target, record->stored.wanted ? "attached" : "detached");

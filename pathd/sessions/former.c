@@ -239,7 +239,7 @@ static void tell(struct session *session)
 		return;
 	former->told = true;
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_emit(session->nexus.manager->events,
+	events_tell(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
 		    "%s at %s refuses the new %s, and takes what was there before: change it there, too",
 		    session->target->name, session->identity.portal, what);

@@ -44,7 +44,7 @@ static void tell_change(struct manager *manager, uint64_t before)
 		return;
 	reservation_key_format(before, old_key);
 	reservation_key_format(manager->node.key, new_key);
-	events_emit(manager->events,
+	events_tell(manager->events, EVENT_RESERVATION_KEY_CHANGED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
 					     old_key, new_key },
 		    "another reservation key; %zu maps keep theirs until `pathctl pr rekey`",

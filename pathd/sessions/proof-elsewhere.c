@@ -146,6 +146,7 @@ static void on_barrier(void *owner, const struct fault *fault)
 {
 	struct proof *proof = owner;
 	struct session *session = proof->session;
+	char name[16];
 
 	proof->elsewhere.barrier = NULL;
 	for (size_t i = 0; i < proof->count; i++)
@@ -154,8 +155,11 @@ static void on_barrier(void *owner, const struct fault *fault)
 		try_next(proof);
 		return;
 	}
-	log_line(LOG_LEVEL_INFO, "session %u: %s gave up nexus %u, told through %s",
-		 proof->session_id, session->target->name, proof->nexus, portal_name(proof));
+	snprintf(name, sizeof(name), "%u", proof->session_id);
+	events_tell(proof->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
+		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
+		    "%s gave up nexus %u, told through %s", session->target->name, proof->nexus,
+		    portal_name(proof));
 	session->retry.proof_tried = true;
 	proof_check(proof);
 	session_on_proof(session);

@@ -180,7 +180,8 @@ static void tell_youth(const struct session *session, enum plane_down reason,
 	else
 		snprintf(why, sizeof(why), "%s", fault ? fault->text : "connection ended");
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_emit(session->nexus.manager->events,
+	events_tell(session->nexus.manager->events,
+		    by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
 		    &(struct event_subject){
 			    .level = MANAGER_EVENT_WARNING,
 			    .noun = "session",

@@ -28,7 +28,7 @@ static void tell(struct map *map, uint32_t timeout_ms)
 		 "path-timeout beyond %u ms",
 		 timeout_ms);
 	map_note(map, text);
-	events_emit(map->manager->events,
+	events_tell(map->manager->events, EVENT_PATH_TIMEOUT_EXTENDED,
 		    &(struct event_subject){
 			    .level = MANAGER_EVENT_WARNING,
 			    .noun = "map",

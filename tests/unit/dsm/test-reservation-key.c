@@ -159,7 +159,7 @@ static void check_rows(const struct row *rows, size_t count,
 		assert_int_equal(parse(rows[i].text, &value, &fault),
 				 rows[i].value ? 0 : -EINVAL);
 		assert_true(value == (rows[i].value ? rows[i].value : 7));
-		assert_int_equal(strstr(fault.text, "must be") == NULL, rows[i].value != 0);
+		assert_int_equal(fault.text[0] == '\0', rows[i].value != 0);
 	}
 }
 

@@ -830,12 +830,14 @@ static void wrong_configurations_do_not_start(void **state)
 
 static void every_status_has_its_words(void **state)
 {
+	const char *unknown = iscsi_login_status_text(0xffff);
+
 	(void)state;
 	for (uint16_t status = 0x0200; status <= 0x020b; status++)
-		assert_string_not_equal(iscsi_login_status_text(status), "unknown status");
+		assert_string_not_equal(iscsi_login_status_text(status), unknown);
 	for (uint16_t status = 0x0300; status <= 0x0302; status++)
-		assert_string_not_equal(iscsi_login_status_text(status), "unknown status");
-	assert_string_equal(iscsi_login_status_text(0x020c), "unknown status");
+		assert_string_not_equal(iscsi_login_status_text(status), unknown);
+	assert_string_equal(iscsi_login_status_text(0x020c), unknown);
 }
 
 /* What helps differs, whatever the errno. */

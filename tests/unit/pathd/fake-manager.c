@@ -507,7 +507,8 @@ void manager_visit_refusals(struct manager *manager, size_t max,
 			    void (*visit)(void *owner, const struct manager_refusal_view *view),
 			    void *owner)
 {
-	visit(owner, &(struct manager_refusal_view){ "path 0:2", "another unit", "look at it", 1234 });
+	visit(owner, &(struct manager_refusal_view){ "path 0:2", "another unit", "look at it", 1234,
+						      EVENT_UNIT_LEFT_OUT });
 }
 
 struct json_object *manager_describe_portals(struct manager *manager)

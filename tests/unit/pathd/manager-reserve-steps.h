@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "manager-events.h"
 #include "manager-rig-reserve.h"
 #include "pathd/manager/reservations.h"
 #include "pathd/state/store.h"

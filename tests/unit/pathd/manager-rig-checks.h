@@ -4,6 +4,7 @@
 
 #include <systemd/sd-event.h>
 
+#include "manager-events.h"
 #include "manager-rig.h"
 
 static inline uint64_t now_us(const struct rig *rig)

@@ -313,7 +313,7 @@ static void there_is_a_limit_of_clients(void **state)
 	json_object_put(fixture_ask(fixture, fds[CONTROL_CLIENTS_MAX - 1], "GetNode", NULL));
 	answer = fixture_read(fixture, fds[CONTROL_CLIENTS_MAX]);
 	assert_string_equal(answer_text(answer, "/error"), "org.pathd.LimitReached");
-	assert_non_null(strstr(answer_text(answer, "/parameters/hint"), "programs that are connected"));
+	assert_string_equal(answer_text(answer, "/parameters/cause"), "too-many-connections");
 	json_object_put(answer);
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		close(fds[i]);

@@ -65,6 +65,8 @@ static const struct question questions[] = {
 	  "`pathctl portal refresh` asks it again, `pathctl portal remove 127.0.0.2:3260` forgets "
 	  "it" },
 	{ "GetStatus", NULL, "/parameters/problems/3/what", "path 0:2" },
+	{ "GetStatus", NULL, "/parameters/problems/3/event", "unit-left-out" },
+	{ "GetStatus", NULL, "/parameters/problems/1/cause", "nobody-listens" },
 	{ "GetStatus", NULL, "/parameters/problems/3/hint", "look at it" },
 	{ "GetStatus", NULL, "/parameters/problems/3/since_us", "1234" },
 	{ "GetStatus", NULL, "/parameters/counts/control_clients", "1" },

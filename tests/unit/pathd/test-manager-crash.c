@@ -98,7 +98,7 @@ static void another_portal_tells_for_a_dead_one(void **state)
 
 static bool all_lists_are_lost(struct rig *rig)
 {
-	return events_about(rig, "session", "cannot list") == RIG_PORTALS;
+	return count_events_of(rig, EVENT_LUN_SCAN_FAILED) == RIG_PORTALS;
 }
 
 static bool the_first_was_refused(struct rig *rig)

@@ -736,7 +736,7 @@ static void copy_text(void *owner, const char *text)
 
 static bool has_told_neighbours(struct rig *rig)
 {
-	return events_about(rig, "daemon", "multipathd runs") > 0;
+	return count_events_of(rig, EVENT_NEIGHBOUR) > 0;
 }
 
 static void who_comes_later_is_told(void **state)
@@ -893,12 +893,12 @@ static void another_opinion_of_a_unit_is_told_once(void **state)
 	rig->portals_listed = 1;
 	snprintf(opinion, 264, "360253850%022d01", 0);
 	rig_log_in(rig, NULL);
-	assert_int_equal(events_about(rig, "path", "the kernel takes it for"), 0);
+	assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 0);
 	snprintf(opinion, 264, "360%028d02", 0);
 	for (size_t i = 0; i < 3; i++) {
 		rig_lose(rig, 1, PLANE_DOWN_RESET);
 		rig_run(rig, has_one_up); /* what we read ourselves counts */
-		assert_int_equal(events_about(rig, "path", "the kernel takes it for"), 1);
+		assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 1);
 	}
 }
 
@@ -915,7 +915,7 @@ static void a_unit_that_is_probed_again_has_no_identity_yet(void **state)
 	snprintf(rig->kernel.udev_identity, sizeof(rig->kernel.udev_identity), "360253850%022d01", 0);
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_one_up);
-	assert_int_equal(events_about(rig, "path", "the kernel takes it for"), 0);
+	assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 0);
 }
 
 /* ---- what was there before ---- */
@@ -1050,6 +1050,7 @@ static void sessions_of_iscsid_are_left_alone(void **state)
 	*state = rig;
 	rig_run(rig, is_adopted);
 	assert_int_equal(status_of(rig).sessions, 0);
+	assert_int_equal(count_events_of(rig, EVENT_SESSION_NOT_ADOPTED), 1);
 	assert_int_equal(events_about(rig, "session", "adopt=all"), 1); /* the remedy */
 }
 

@@ -202,7 +202,7 @@ static void a_secret_may_change_here_first(void **state)
 	lose_for_a_while(rig);
 	lose_for_a_while(rig);
 	assert_int_equal(rig->portals[0].strangers, 2);
-	assert_int_equal(events_about(rig, "session", "refuses the new credentials"), 1);
+	assert_int_equal(count_events_of(rig, EVENT_PREVIOUS_LOGIN_SETTINGS_USED), 1);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
 	let_in(rig, "after");

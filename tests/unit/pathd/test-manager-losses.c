@@ -671,8 +671,8 @@ static void a_session_that_dies_young_is_paced(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_PROTOCOL);
 	assert_int_equal(session_one_state(rig), MANAGER_SESSION_WAITING);
 	rig_run(rig, has_four_up);
-	assert_int_equal(events_about(rig, "session", "soon after its login"), 1);
-	assert_int_equal(events_about(rig, "session", "another host"), 0);
+	assert_int_equal(count_events_of(rig, EVENT_SESSION_FLAPPING), 1);
+	assert_int_equal(count_events_of(rig, EVENT_INITIATOR_NAME_CONFLICT), 0);
 }
 
 static bool session_one_is_up(struct rig *rig)
@@ -710,11 +710,11 @@ static void another_host_with_our_name_is_suspected_once(void **state)
 
 	rig_log_in(rig, NULL);
 	for (unsigned int i = 0; i < 6; i++) {
-		assert_int_equal(events_about(rig, "session", "does another host log in as"), i > 3);
+		assert_int_equal(count_events_of(rig, EVENT_INITIATOR_NAME_CONFLICT), i > 3);
 		rig_lose(rig, 1, PLANE_DOWN_RESET);
 		rig_run(rig, all_are_up);
 	}
-	assert_int_equal(events_about(rig, "session", "does another host log in as"), 1);
+	assert_int_equal(count_events_of(rig, EVENT_INITIATOR_NAME_CONFLICT), 1);
 }
 
 static void time2wait_that_was_asked_for_is_waited(void **state)
@@ -904,7 +904,7 @@ static void silence_that_follows_the_writes_is_waited_out(void **state)
 	assert_int_equal(rig->sessions[3].path_timeout_ms, 4000);
 	rig_run(rig, has_four_sessions_up);
 	assert_int_equal(rig->sessions[2].path_timeout_ms, 4000);
-	assert_int_equal(events_about(rig, "map", "silence"), rig->all_lost ? 4 : 1);
+	assert_int_equal(count_events_of(rig, EVENT_PATH_TIMEOUT_EXTENDED), rig->all_lost ? 4 : 1);
 }
 
 /* A thousand maps on it are no reason to look at them a thousand times. */

@@ -470,7 +470,7 @@ static void what_is_no_disk_is_left_out(void **state)
 	commands = rig->commands;
 	while (rig->commands < commands + 50) /* several lists */
 		assert_true(sd_event_run(rig->event, 1000000) >= 0);
-	assert_int_equal(events_about(rig, "session", "is left out"), 8);
+	assert_int_equal(count_events_of(rig, EVENT_LUN_SKIPPED), 8);
 	rig->units[1].present = false;
 	rig->units[2].device_type = 0;
 	rig_run(rig, nothing_is_left_out);
@@ -654,8 +654,8 @@ static void what_a_unit_complains_of_is_told_once(void **state)
 		meet_sense(rig, i % 4 + 1, 7, 0x27, 0x07);
 		meet_sense(rig, i % 4 + 1, 3, 0x11, 0x00);
 	}
-	assert_int_equal(events_about(rig, "map", "no space left"), 1);
-	assert_int_equal(events_about(rig, "map", "cannot be read or written"), 1);
+	assert_int_equal(count_events_of(rig, EVENT_UNIT_FULL), 1);
+	assert_int_equal(count_events_of(rig, EVENT_UNIT_MEDIUM), 1);
 	manager_visit_refusals(rig->manager, 9, join_reasons, told);
 	assert_string_equal(told, "map mpath0: its unit has no space left, so writes fail\n"
 				  "map mpath0: its unit has blocks that cannot be read or written\n");

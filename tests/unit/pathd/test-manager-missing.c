@@ -206,7 +206,25 @@ static void who_joins_waits_for_a_unit_that_may_be_missing(void **state)
 	bring_unit_two_back();
 	rig_wait(reserve->rig, &answer);
 	assert_int_equal(answer.code, 0);
-	assert_false(was_told("nothing was done"));
+	assert_int_equal(count_events_of(reserve->rig, EVENT_MISSING_LUN_SKIPPED), 0);
+}
+
+static void reserve_reports_a_skipped_missing_lun(void **state)
+{
+	const struct manager_reservation_order order = {
+		.order = { .verb = DSM_RESERVATION_RESERVE, .force = true },
+	};
+	struct rig_answer answer;
+	const struct manager_reply reply = rig_reply(&answer);
+	uint32_t peers[3];
+
+	share_three_units(peers);
+	let_be_missing(identity_of(2));
+	lose_unit_two();
+	rig_run(reserve->rig, all_but_two_are_back);
+	assert_int_equal(manager_reservation_change(reserve->rig->manager, &order, &reply, NULL), 0);
+	rig_wait(reserve->rig, &answer);
+	assert_int_equal(count_events_of(reserve->rig, EVENT_MISSING_LUN_SKIPPED), 1);
 }
 
 /* The other node may see those that are missing here, and be allowed to do without this one. */
@@ -278,7 +296,7 @@ static void a_unit_that_dies_in_a_fence_may_be_missing(void **state)
 
 static bool an_outcast_was_told(struct rig *rig)
 {
-	return was_told("node 2 has a key there, and on no unit that decides fences");
+	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0;
 }
 
 static bool unit_two_is_used(void)
@@ -355,7 +373,7 @@ static void a_boot_hides_no_outcast(void **state)
 
 static bool it_is_the_outcast(struct rig *rig)
 {
-	return was_told("this node has a key there, and on no unit that decides fences");
+	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0 && was_told("this node");
 }
 
 /* Cut off from the unit that is back, it was fenced on the others. */
@@ -498,6 +516,7 @@ int main(void)
 		ROW(a_unit_that_is_back_is_used_beside_others),
 		ROW(who_was_let_in_again_is_not_fenced_for_the_past),
 		ROW(who_joins_waits_for_a_unit_that_may_be_missing),
+		ROW(reserve_reports_a_skipped_missing_lun),
 		ROW(who_sees_less_than_half_does_not_win),
 		ROW(where_all_may_be_missing_nobody_wins),
 		ROW(a_fence_of_before_decides_nothing),

@@ -352,7 +352,7 @@ static void another_key_counts_when_it_is_asked_for(void **state)
 	reserve->rig->config->reservation.node_id = 7;
 	manager_reconfigure(reserve->rig->manager, reserve->rig->config);
 	let_pass(200);
-	assert_true(was_told("another reservation key; 1 maps keep theirs"));
+	assert_true(count_events_of(reserve->rig, EVENT_RESERVATION_KEY_CHANGED) > 0);
 	assert_int_equal(registrations(0, 1), 4);
 	assert_int_equal(registrations(0, 7), 0);
 	assert_int_equal(path_count(), 4);
@@ -418,7 +418,7 @@ static void corosync_tells_the_ids(void **state)
 
 	restart_with_corosync(4);
 	rig_run(reserve->rig, is_node_four);
-	assert_true(was_told("another reservation key; 1 maps keep theirs"));
+	assert_true(count_events_of(reserve->rig, EVENT_RESERVATION_KEY_CHANGED) > 0);
 	log_in_again();
 	rig_run(reserve->rig, has_four_paths);
 	assert_int_equal(registrations(0, 3), 4);

@@ -148,10 +148,10 @@ static void a_worldwide_identity_joins_targets(void **state)
 	assert_int_equal(search(rig, ALPHA).maps, 1);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
 	assert_int_equal(refusals_of(rig).count, 0);
-	assert_int_equal(events_about(rig, "target", "other targets show"), 1);
+	assert_int_equal(count_events_of(rig, EVENT_TARGET_SHARES_LUNS), 1);
 	rig_restart(rig);
 	rig_run(rig, has_two_up);
-	assert_int_equal(events_about(rig, "target", "other targets show"), 0);
+	assert_int_equal(count_events_of(rig, EVENT_TARGET_SHARES_LUNS), 0);
 }
 
 /* ---- who may show a unit ---- */

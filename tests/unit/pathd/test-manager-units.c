@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "manager-rig-checks.h"
+#include "pathd/cause.h"
 
 #define UNITS 3
 
@@ -424,6 +425,7 @@ static void another_unit_at_its_lun_is_a_new_one(void **state)
 	rig_doubt(rig, 1);
 	rescan(rig);
 	rig_run(rig, has_all_maps);
+	assert_int_equal(count_events_of(rig, EVENT_LUN_REASSIGNED), 1);
 }
 
 /* The kernel tells of it while the unit is probed: that probe does not count, and another follows. */
@@ -445,7 +447,8 @@ static void a_unit_attention_does_not_make_a_detached_unit_another(void **state)
 	raise_attention(rig, 1);
 	rig_doubt(rig, 1);
 	rescan(rig);
-	assert_int_equal(events_about(rig, "path", "another unit"), 0);
+	assert_int_equal(count_events_of(rig, EVENT_LUN_REASSIGNED), 0);
+	assert_int_equal(count_events_of(rig, EVENT_UNIT_REPLACED), 0);
 	assert_int_equal(count_maps(rig), UNITS - 1);
 }
 
@@ -461,7 +464,8 @@ static void nor_one_that_is_attached(void **state)
 	assert_int_equal(detach(rig, &unit, 60000).code, 0);
 	raise_attention(rig, 1);
 	assert_int_equal(attach(rig, &unit, 4, 60000).code, 0);
-	assert_int_equal(events_about(rig, "path", "another unit"), 0);
+	assert_int_equal(count_events_of(rig, EVENT_LUN_REASSIGNED), 0);
+	assert_int_equal(count_events_of(rig, EVENT_UNIT_REPLACED), 0);
 }
 
 /* Programs may have the storage take a volume away first, and detach then. */
@@ -711,7 +715,8 @@ static void a_unit_whose_disk_is_used_as_it_is_is_not_detached(void **state)
 	rig->kernel.disks_unknown = 3 * RIG_PORTALS;
 	answer = detach(rig, &lun_1, 100);
 	assert_int_equal(answer.code, -EBUSY);
-	assert_non_null(strstr(answer.text, " stays: sdb is mounted at /mnt"));
+	assert_int_equal(answer.cause, CAUSE_DISK_IN_USE);
+	assert_non_null(strstr(answer.text, "sdb is mounted at /mnt")); /* from the fixture */
 	assert_int_equal(count_maps(rig), UNITS);
 	assert_int_equal(detach(rig, &lun_2, 60000).code, 0);
 	rig->kernel.held_for = 3;
@@ -1008,7 +1013,7 @@ static void what_was_not_flushed_is_told_to_all(void **state)
 	rig_log_in(rig, NULL);
 	rig->foreign = ALL_SESSIONS;
 	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "not flushed"));
-	assert_int_equal(events_about(rig, "map", "not flushed"), 1);
+	assert_int_equal(count_events_of(rig, EVENT_CACHE_NOT_FLUSHED), 1);
 }
 
 static void who_waits_for_another_detach_hears_what_that_did_not_flush(void **state)

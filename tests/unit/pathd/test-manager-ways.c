@@ -12,6 +12,7 @@
 
 #include "base/array.h"
 #include "manager-rig-checks.h"
+#include "pathd/cause.h"
 #include "pathd/state/store.h"
 
 #define MISSING "gone0"
@@ -96,7 +97,7 @@ static bool has_one_up(struct rig *rig)
 
 static bool tells_what_is_missing(struct rig *rig)
 {
-	return strstr(bound_to(rig, MISSING).error, "is not there");
+	return strstr(bound_to(rig, MISSING).error, MISSING);
 }
 
 static bool has_none_up(struct rig *rig)
@@ -115,7 +116,8 @@ static void each_interface_has_a_session(void **state)
 	answer = log_in(rig, &bound_to_both);
 	assert_int_equal(answer.parts, 2);
 	assert_int_equal(answer.failed_parts, 1);
-	assert_non_null(strstr(answer.text, "from " MISSING ": interface " MISSING " is not there"));
+	assert_int_equal(answer.cause, CAUSE_NO_INTERFACE);
+	assert_non_null(strstr(answer.text, MISSING));
 	before = bound_to(rig, "lo");
 	missing = bound_to(rig, MISSING);
 	assert_int_equal(before.up, 1);
@@ -173,7 +175,8 @@ static void a_login_that_says_nothing_takes_what_is_stored(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 	answer = log_in(rig, NULL);
 	assert_int_equal(answer.parts, 2);
-	assert_non_null(strstr(answer.text, "interface " MISSING " is not there"));
+	assert_int_equal(answer.cause, CAUSE_NO_INTERFACE);
+	assert_non_null(strstr(answer.text, MISSING));
 	assert_int_equal(bound_to(rig, "lo").up, 1);
 	assert_int_equal(bound_to(rig, "").sessions, 0);
 }
@@ -267,7 +270,7 @@ static void nonsense_is_refused(void **state)
 	add_portals(rig, NULL);
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, NULL, &fault),
 			 -EINVAL);
-	assert_non_null(strstr(fault.text, "'eth 0' is neither the name of an interface"));
+	assert_non_null(strstr(fault.text, "eth 0"));
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 

@@ -140,9 +140,9 @@ static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 
 	rig_log_in(rig, NULL);
 	assert_int_equal(manager_logout(rig->manager, &which, false, NULL, &fault), -ENOENT);
-	assert_non_null(strstr(fault.text, "did you mean " RIG_TARGET));
+	assert_non_null(strstr(fault.text, RIG_TARGET));
 	assert_int_equal(manager_logout(rig->manager, &other, false, NULL, &fault), -ENOENT);
-	assert_null(strstr(fault.text, "did you mean"));
+	assert_null(strstr(fault.text, RIG_TARGET));
 }
 
 static void a_failed_portal_stays(void **state)
