@@ -97,10 +97,10 @@ check "the unit behind two adapters has a map" guest within 60 pathctl map renam
 check "LVM on that, as a local disk" eval 'guest within 60 vgcreate -qq local /dev/mapper/near &&
 	guest lvcreate -qq -n lv -l 100%FREE local && use local /dev/local/lv defaults'
 check "the system's map gets a name" guest pathctl map rename "$root_map" system
-check "all is well" guest within 60 status_says '^pathd .* ok$'
+check "all is well" guest within 60 pathctl status --check
 check "it reboots" goes_down reboot || exit
 check "with its file systems unmounted" eval 'is_clean "$work/root.img?offset=$root_offset" && is_clean "$work/var.img"'
-equals "and nobody has waited for that before its time" "$(grep -aE ': /(var)? is still in use' "$work/console.log")" ""
+equals "and nobody has waited for that before its time" "$(grep -aE 'pathd-shutdown: (.* )?/(var)?([ :,;]|$)' "$work/console.log")" ""
 
 # ---- by the firmware ----
 
@@ -111,7 +111,7 @@ check "an initramfs without parameters" make_initramfs virtio_scsi || exit
 	"${macs[0]},10.0.1.21,10.0.1.2,${proxy_ports[0]}" >"$work/ibft"
 check "it boots as the firmware has" power_on "root=UUID=$root_uuid ro pathd.ibft" "${local_disk[@]}" \
 	-acpitable "sig=iBFT,rev=1,oem_id=TEST,data=$work/ibft" || exit
-check "all is well again" guest within 120 status_says '^pathd .* ok$'
+check "all is well again" guest within 120 pathctl status --check
 equals "the system is on its map, by its name" "$(guest map_below /) $(guest layers /)" "system part mpath disk disk"
 equals "each portal has one session to a target" "$(guest eval 'ls /sys/class/iscsi_session | wc -l')" 4
 for volume in lvm md luks local; do
@@ -122,7 +122,7 @@ equals "no unit has failed" "$(guest systemctl --failed --no-legend)" ""
 proxy all reset >/dev/null
 check "connections are cut, and it goes on" guest writes
 check "the daemon starts anew, and the early one does not" guest eval \
-	'systemctl restart pathd && ! systemctl is-active pathd-early && within 120 status_says "^pathd .* ok$"'
+	'systemctl restart pathd && ! systemctl is-active pathd-early && within 120 pathctl status --check'
 refused "the package that it boots by stays" "would not find its root" 1 guest dpkg -r pathd-initramfs
 check "it is switched off" goes_down poweroff
 check "with its file system unmounted again" is_clean "$work/root.img?offset=$root_offset"

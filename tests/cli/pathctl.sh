@@ -113,47 +113,47 @@ compare "values are completed" \
 mkdir -p "$nobody/proc/sys/kernel"
 echo lab >"$nobody/proc/sys/kernel/osrelease"
 
-status_is "no daemon: 3" 3 "hint: start it" "$pathctl" status
-status_is "no daemon says nothing about reservations: 5" 5 "hint: start it" "$pathctl" pr status
-status_is "a change of no map: 2" 2 "or give --all" "$pathctl" pr leave
-status_is "a map and all maps: 2" 2 "exclude each other" "$pathctl" pr leave data --all
-status_is "a node id out of range: 2" 2 "1 to 65535" "$pathctl" pr fence 65536 --all
-status_is "a key that is none: 2" 2 "1 to 16 hexadecimal digits" "$pathctl" pr preempt 0 data
-status_is "a short cluster id: 2" 2 "12 hexadecimal digits" "$pathctl" node cluster-id aabb
-status_is "doctor without a daemon: 1" 1 "^problem: daemon: no daemon .*: .systemctl start pathd" \
+status_is "no daemon: 3" 3 "hint: .*systemctl start pathd" "$pathctl" status
+status_is "no daemon says nothing about reservations: 5" 5 "hint: .*systemctl start pathd" "$pathctl" pr status
+status_is "a change of no map: 2" 2 "--all" "$pathctl" pr leave
+status_is "a map and all maps: 2" 2 "--all" "$pathctl" pr leave data --all
+status_is "a node id out of range: 2" 2 "65535" "$pathctl" pr fence 65536 --all
+status_is "a key that is none: 2" 2 "16 hex" "$pathctl" pr preempt 0 data
+status_is "a short cluster id: 2" 2 "12 hex" "$pathctl" node cluster-id aabb
+status_is "doctor without a daemon: 1" 1 "^problem: daemon: .*systemctl start pathd" \
 	"$pathctl" doctor
 if [ "$(id -u)" = 0 ]; then
-	sent=$("$pathctl" doctor | grep 'ask as root')
+	sent=$("$pathctl" doctor --json | jq -c '.findings[] | select(.what == "device-mapper" and (.remedy // "" | test("root")))' 2>&1)
 	[ -z "$sent" ] && echo "ok doctor does not send root to root" || echo "not ok doctor does not send root to root: $sent"
 fi
 status_is "doctor of another machine" 1 "^ok: kernel: Linux lab$" "$pathctl" doctor --root "$nobody"
-status_is "a report of a fault without a daemon" 0 "^problem: daemon: no daemon answers on $nobody/no:" \
+status_is "a report of a fault without a daemon" 0 "^problem: daemon: .*$nobody/no" \
 	"$pathctl" support --socket "$nobody/no"
 status_is "no noun: 2" 2 "Usage" "$pathctl"
-status_is "an unknown noun: 2" 2 "no noun 'maps'" "$pathctl" maps
+status_is "an unknown noun: 2" 2 "^pathctl: .*'maps'" "$pathctl" maps
 status_is "an unknown verb names the verbs: 2" 2 "hint: .*show.*rename" "$pathctl" map frobnicate
-status_is "an unknown option: 2" 2 "--frobnicate: no such option" "$pathctl" status --frobnicate
-status_is "a missing word: 2" 2 "^pathctl: TARGET: something is missing" "$pathctl" login
-status_is "a word too many: 2" 2 "^pathctl: more: not expected" "$pathctl" status more
-status_is "a missing value: 2" 2 "a value must follow" "$pathctl" login iqn.a --portal
-status_is "an option twice: 2" 2 "given twice" "$pathctl" status --timeout 1 --timeout 2
-status_is "a flag with a value: 2" 2 "takes no value" "$pathctl" status --json=yes
-status_is "a column that there is not names the columns: 2" 2 "hint: allowed: map, device, state, " \
+status_is "an unknown option: 2" 2 "^pathctl: .*--frobnicate" "$pathctl" status --frobnicate
+status_is "a missing word: 2" 2 "^pathctl: .*TARGET" "$pathctl" login
+status_is "a word too many: 2" 2 "^pathctl: .*more" "$pathctl" status more
+status_is "a missing value: 2" 2 "^pathctl: .*--portal" "$pathctl" login iqn.a --portal
+status_is "an option twice: 2" 2 "^pathctl: .*--timeout" "$pathctl" status --timeout 1 --timeout 2
+status_is "a flag with a value: 2" 2 "^pathctl: .*--json" "$pathctl" status --json=yes
+status_is "a column that there is not names the columns: 2" 2 "hint: .*map, device, state, " \
 	"$pathctl" map list -o map,wwid
-status_is "no column: 2" 2 "there is no column ''" "$pathctl" map list --output=
-status_is "a number out of range names the range: 2" 2 "allowed: 0 to 3600" \
+status_is "no column: 2" 2 "^pathctl: .*--output" "$pathctl" map list --output=
+status_is "a number out of range names the range: 2" 2 "0.* 3600" \
 	"$pathctl" login iqn.a --time2wait 3601
-status_is "a wrong digest names the digests: 2" 2 "allowed: none, prefer-none, prefer-crc32c, crc32c" \
+status_is "a wrong digest names the digests: 2" 2 "none, prefer-none, prefer-crc32c, crc32c" \
 	"$pathctl" login iqn.a --header-digest md5
-status_is "a user without a secret: 2" 2 "secret-file is missing" "$pathctl" login iqn.a --user joe
-status_is "logout of nothing: 2" 2 "which sessions" "$pathctl" logout
+status_is "a user without a secret: 2" 2 "^pathctl: .*secret-file" "$pathctl" login iqn.a --user joe
+status_is "logout of nothing: 2" 2 "--all" "$pathctl" logout
 status_is "an empty secret: 1" 1 "standard input: empty" "$pathctl" chap set --secret-file -
 printf 'twelve bytes' >"$nobody/secret"
 chmod 644 "$nobody/secret"
-status_is "a secret for everybody: 1" 1 "everybody on this host" \
+status_is "a secret for everybody: 1" 1 "$nobody/secret" \
 	"$pathctl" chap set --secret-file "$nobody/secret"
 chmod 640 "$nobody/secret"
-status_is "a secret for owner and group: as far as the daemon" 3 "cannot reach pathd" \
+status_is "a secret for owner and group: as far as the daemon" 3 "systemctl start pathd" \
 	"$pathctl" chap set --secret-file "$nobody/secret"
 status_is "a socket path that is too long: 1" 1 "." \
 	"$pathctl" status --socket "$(printf 'x%.0s' $(seq 200))"

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Questions to the pathd of $scenario_build that runs on $pathd_run (default: $work/run).
 
+# shellcheck source=tests/lib/conditions.sh
+. "$(dirname "${BASH_SOURCE[0]}")/conditions.sh"
+
 ctl() { "$scenario_build/tools/pathctl" --socket "${pathd_run:-$work/run}/pathd.sock" "$@"; }
 maps() { ctl map list --json | jq -r '.maps[].name'; }
 map_field() { ctl map show "$1" --json | jq -r ".map.$2"; }       # MAP FIELD

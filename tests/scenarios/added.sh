@@ -35,7 +35,7 @@ for what in "portal add $portal" "target add $spelled $portal"; do
 	crash
 	equals "$noun add: one that was kept is so with its change" "$(login_has)" "alice 9 77000"
 	ctl "${add[@]}" --no-auth >/dev/null
-	refused "$noun add --no-auth ends CHAP" "uthentic|CHAP" 1 ctl login "$folded"
+	fails_with "$noun add --no-auth ends CHAP" login-unauthenticated ctl login "$folded"
 	ctl "$noun" remove "${add[2]}"
 done
 
@@ -46,5 +46,5 @@ equals "a removed target that had CHAP is not back after a start" \
 	"$(ctl target list --all --names)$(ctl status --json | jq .counts.targets)" 0
 ctl target add "$spelled-2" "$portal" && ctl target remove "$folded-2" && ctl target add "$folded-2" "$portal"
 crash
-refused "nor is its spelling" "nothing changed" 0 ctl target add "$folded-2" "$portal"
-refused "a portal that is given twice" "portal $portal,2 is given twice" 1 ctl target add "$folded" "$portal" "$portal,2"
+check_json "nor is its spelling" 0 "$unchanged" ctl target add "$folded-2" "$portal"
+fails_with "a portal that is given twice" "bad-target:$portal,2" ctl target add "$folded" "$portal" "$portal,2"

@@ -33,11 +33,8 @@ stands_by() { [ "$(path_of "$1" state)" = standby ]; }    # GROUP
 rests_in() { is_in "$1" && stands_by $((3 - $1)); }       # GROUP
 cut_off() { proxy "p$(($1 - 1))" down >/dev/null; }       # GROUP
 mend() { proxy "p$(($1 - 1))" pass >/dev/null; }          # GROUP
-status_says() { ctl status 2>&1 | tr -s ' \n' ' ' | grep -E -- "$1"; } # PATTERN
 io() { timeout 120 qemu-io -f raw -c "$1" "$(uri "$map")" | tee /dev/stderr | { ! grep -q failed; }; }
-mark() { marked=$(ctl events --past --after 0 | wc -l); }
-news() { ctl events --past --after 0 | tail -n "+$((marked + 1))"; }
-has_news() { news | grep -qE -- "$1"; } # PATTERN
+mark() { events_after=$(ctl status --json | jq .last_event); }
 
 scripted_portals=2 start_scripted --lun 0=unit-a,33554432 --tag-per-portal \
 	--set tpgs=2 --set 'alua={"1": 128, "2": 2}' || exit 1
@@ -54,7 +51,7 @@ check "failover: the group that stood by is made active" wait_until 30 is_in 2
 mend 1
 check "failback: the preferred group gets the unit back" wait_until 30 rests_in 1
 equals "with one command each" "$(switches)" "a>2 a>1"
-check "events tell of it" wait_until 30 event_says "switched to port group 1: the preferred one is back"
+check "events tell of it" wait_until 30 has_event port-group-switched "port group 1"
 
 forget
 scripted set transition_ms 1000 >/dev/null
@@ -64,14 +61,14 @@ check "map switch: the unit is there" wait_until 30 rests_in 2
 scripted unset transition_ms >/dev/null
 check "map switch: again" ctl map switch "$map" "$(path_of 2 id)"
 scripted fault 0 a4 1 02 4 67 0a >/dev/null
-refused "map switch: a refusal is told" "cannot switch to port group 1: .*67" 1 ctl map switch "$map"
+fails_with "map switch: a refusal is told" 'failed:port group 1.*67' ctl map switch "$map"
 check "map switch: to the preferred group" ctl map switch "$map"
 equals "map switch: nothing is sent that is not needed" "$(switches)" "a>2 a>1"
 scripted once lost-switch >/dev/null
 check "map switch: an answer that is lost is no failure" ctl map switch "$map" "$(path_of 2 id)"
 check "map switch: its path is back" wait_until 30 rests_in 2
 check "map switch: and the way home" ctl map switch "$map"
-refused "map switch: a path that is not there" "no path 9:9" 1 ctl map switch "$map" 9:9
+fails_with "map switch: a path that is not there" no-path:9:9 ctl map switch "$map" 9:9
 stop_traffic "no I/O error, though no-path is fail"
 
 # ---- the unit is in the way ----
@@ -81,7 +78,7 @@ check "failback by hand" ctl map set "$map" --failback manual --no-path queue
 light_traffic 600 || exit 1
 scripted fault 0 a4 -1 02 4 67 0a >/dev/null
 cut_off 1
-check "refused: the status tells" wait_until 30 status_says "cannot switch to port group 2"
+check "refused: the status tells" wait_until 30 has_problem port-group-switch-failed "port group 2"
 scripted once lost-switch >/dev/null
 scripted heal 0 >/dev/null
 check "refused, then lost: the unit is there" wait_until 60 is_in 2
@@ -107,10 +104,10 @@ check "lost writes: the old group has taken one in" wait_until 30 said 1 "^kept 
 cut_off 1
 wait "$writer"
 equals "lost writes: it ends well" $? 0
-check "lost writes: the switch is told" wait_until 30 has_news "switched to"
+check "lost writes: the switch is told" wait_until 30 has_event port-group-switched
 equals "lost writes: no switch while they are waited for" \
-	"$(ctl events --past --after 0 --json | tail -n "+$((marked + 1))" |
-		grep -oE 'write-drain-timeout|switched to' | paste -sd,)" "write-drain-timeout,switched to"
+	"$(ctl events --past --after "$events_after" --json |
+		grep -oE 'write-drain-timeout|port-group-switched' | paste -sd,)" "write-drain-timeout,port-group-switched"
 check "lost writes: newer data" io "write -P 34 1M 4k"
 scripted portal "${scripted_ports[0]}" hold false >/dev/null
 check "lost writes: the newer data stays" io "read -P 34 1M 4k"
@@ -137,7 +134,7 @@ cut_off 2
 check "alua-switch = no: no path is usable" wait_until 30 map_is paths_usable 0
 nap 0.6
 equals "alua-switch = no: the unit is left alone" "$(switches)" ""
-refused "map switch: not through a path that is down" "is down" 1 ctl map switch "$map" "$(path_of 2 id)"
+check_json "map switch: not through a path that is down" 1 '.parameters.code == 107' ctl map switch "$map" "$(path_of 2 id)" # ENOTCONN
 check "alua-switch = no: a command switches it" ctl map switch "$map"
 mend 2
 end_pathd
@@ -166,7 +163,7 @@ stop_traffic "two nodes: no I/O error"
 
 forget
 cut_off 2
-yields() { on "${1/a/.}" status_says "another host needs it"; } # NODE
+yields() { on "${1/a/.}" has_problem port-group-contended; } # NODE
 one_yields() { yields b || yields a; }
 check "no group in common: one node gives way, and says so" wait_until 60 one_yields
 if yields b >/dev/null; then
@@ -191,9 +188,11 @@ scripted set alua '{"1": 130, "2": 2}' >/dev/null
 scripted fault 0 a4 -1 02 4 67 0a >/dev/null
 mend 2
 configure a
-check "all stand by, and the unit refuses" wait_until 30 status_says "pathd asks again"
+check "all stand by, and the unit refuses" wait_until 30 has_problem port-group-switch-failed
 check "its map is removed" ctl map remove "$map"
-asks_no_more() { status_says "removed by command" && ! status_says "pathd asks again"; }
+asks_no_more() { # 19 is ENODEV
+	json_matches 0 'any(.problems[]; .code == 19)' ctl status && [ "$(problem_count port-group-switch-failed)" = 0 ]
+}
 check "the status does not say that it is asked still" wait_until 30 asks_no_more
 end_pathd
 scripted heal 0 >/dev/null
@@ -204,5 +203,5 @@ scripted set tpgs 1 >/dev/null
 scripted set alua '{"1": 0, "2": 2}' >/dev/null
 configure a
 check "implicit only" wait_until 30 rests_in 1
-refused "map switch: not without explicit ALUA" "no port groups that can be switched" 1 \
+fails_with "map switch: not without explicit ALUA" not-supported \
 	ctl map switch "$map" "$(path_of 2 id)"

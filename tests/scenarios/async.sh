@@ -18,7 +18,7 @@ check "attach" attach "${scripted_ports[0]}"
 check "two paths" wait_until 5 has_usable "$map" 2
 
 # Logins that only end lost writes; each logs out again.
-proofs() { grep -c "gave up nexus" "$work/pathd.log"; }
+proofs() { event_count session-reinstated-elsewhere; }
 logouts() { echo $(($(grep -c "^logout" "$work/scripted.log") - $(proofs))); } # of sessions
 # NAME EVENT P1 P2 P3 LOGOUTS: then both sessions are back after a new login each
 announced() {

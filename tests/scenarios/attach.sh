@@ -25,27 +25,27 @@ session=$(ctl session list --names)
 equals "its LUNs can be asked for" "$(ctl scsi "$session:0" luns | xargs)" "0 5 300"
 equals "and the size of one" "$(ctl scsi "$session:300" capacity)" "16384 blocks of 512 bytes"
 refused "and what it is" "[A-Za-z]" 0 ctl scsi "$session:5" inquiry
-refused "nothing else" "takes only ready, inquiry" 1 ctl scsi "$session:5" reserve --force
-refused "a session that is not there" "there is no session 77" 1 ctl scsi 77:0 luns
-refused "a LUN that cannot be" "allowed: 0 to 16383" 2 ctl scsi "$session:16384" inquiry
+fails_with "nothing else" invalid:inquiry ctl scsi "$session:5" reserve --force
+fails_with "a session that is not there" no-session:77 ctl scsi 77:0 luns
+refused "a LUN that cannot be" "16383" 2 ctl scsi "$session:16384" inquiry
 equals "asking makes no map" "$(count)" 0
 socket=$(ctl unit attach "$target" 300)
 check "attach prints the socket" test -S "$socket"
 equals "by the name that was given before it was seen" "${socket##*/}" far.sock
 check "which carries data" io "write -P 7 0 64k" "$socket"
 equals "of this unit alone" "$(count)" 1
-refused "a unit that is not there" "has no unit at LUN 4" 1 ctl unit attach "$target" 4 --within 1s
-refused "a name that nobody knows" "there is no map or unit data" 1 ctl unit detach data
+fails_with "a unit that is not there" 'no-unit:LUN 4' ctl unit attach "$target" 4 --within 1s
+fails_with "a name that nobody knows" no-map:data ctl unit detach data
 mkfifo "$work/hold"
 timeout 100 qemu-io -f raw "nbd+unix:///?socket=$socket" <"$work/hold" >/dev/null 2>&1 &
 exec {hold}>"$work/hold"
 map=$(basename "$socket" .sock)
 check "somebody uses it" wait_until 20 eval '[ "$(map_field "$map" stats.clients)" = 1 ]'
-refused "it stays" "has 1 user" 1 ctl unit detach "$target" 300
+fails_with "it stays" map-in-use ctl unit detach "$target" 300
 exec {hold}>&-
 check "he goes" wait_until 20 eval '[ "$(map_field "$map" stats.clients)" = 0 ]'
 check "detach" ctl unit detach "$map"
-check "again: nothing changed" eval 'ctl unit detach "$target" 300 | grep -q "nothing changed"'
+check_json "again: nothing changed" 0 "$unchanged" ctl unit detach "$target" 300
 check "its socket is gone" test ! -e "$socket"
 ctl rescan "$target" >/dev/null
 equals "a scan brings nothing back" "$(count)" 0

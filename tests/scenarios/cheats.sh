@@ -21,9 +21,9 @@ CONF
 check "the target is known" ctl target add "$attach_target" "127.0.0.1:${scripted_ports[0]}"
 
 log_in_and_out() { ctl login "$attach_target" "$@" && ctl logout "$attach_target"; }
-cheat() { # NAME PATTERN KEY VALUE: while the script says so, the login fails for that reason
+cheat() { # NAME CAUSE[:PATTERN] KEY VALUE: while the script says so, the login fails for that reason
 	scripted set "$3" "$4" >/dev/null
-	refused "$1" "$2" 1 ctl login "$attach_target" "${mutual[@]}"
+	fails_with "$1" "$2" ctl login "$attach_target" "${mutual[@]}"
 	scripted unset "$3" >/dev/null
 	equals "$1: no session is left" "$(sessions_up)" 0
 }
@@ -36,16 +36,16 @@ scripted set chap_algorithms '"5,6,7,8"' >/dev/null
 scripted set chap_base64 true >/dev/null
 scripted set chap_challenge_bytes 1024 >/dev/null
 check "a challenge of 1024 bytes in base64" log_in_and_out "${mutual[@]}"
-cheat "an algorithm that was not offered" "was not offered" chap_force '"9"'
-cheat "our own secret as the target's proof" "our own secret" mutual_reflect true
-cheat "no proof" "did not prove itself" skip_mutual true
-cheat "no authentication" "wants no authentication" skip_chap true
-cheat "another secret as proof" "CHAP_R is wrong" mutual_secret another-secret-1
+cheat "an algorithm that was not offered" chap-algorithms chap_force '"9"'
+cheat "our own secret as the target's proof" "target-unproven:our own secret" mutual_reflect true
+cheat "no proof" target-unproven skip_mutual true
+cheat "no authentication" target-without-chap skip_chap true
+cheat "another secret as proof" target-unproven:CHAP_R mutual_secret another-secret-1
 scripted set mutual_secret targets-secret-1 >/dev/null
-cheat "a login that never comes to an end" "does not come to an end" login loop
-cheat "no answer" "did not answer" login stall
-cheat "not found" "0x0203" login "status 0x0203"
-cheat "out of resources" "0x0302" login "status 0x0302"
+cheat "a login that never comes to an end" 'redirect-loop:16 Login Requests' login loop
+cheat "no answer" timed-out login stall
+cheat "not found" login-not-found:0x0203 login "status 0x0203"
+cheat "out of resources" login-no-resources:0x0302 login "status 0x0302"
 scripted set login cbit >/dev/null
 check "answers in pieces with the C bit" log_in_and_out "${mutual[@]}"
 scripted set login normal >/dev/null

@@ -17,8 +17,13 @@ response-timeout = 600000
 nop-interval = 100
 CONF
 check "attach" attach "${proxy_ports[@]}"
+equals "event_count rejects an unknown event name" "$(event_count no-such-event)" "unknown event no-such-event"
+equals "problem_count rejects an unknown name" "$(problem_count no-such-name)" "unknown event or cause no-such-name"
+equals "event_count fails without a daemon" "$(pathd_run=$work/none event_count path-failed 2>/dev/null)" "cannot read the events"
+refused "has_cause rejects a different cause" no-map 1 has_cause no-path '' ctl map show unknown
+refused "json_matches rejects empty output" . 1 json_matches 0 true true
 refused "a wrong verb: exit status 2" "." 2 ctl map frobnicate
-refused "an unknown map: exit status 1" "nobody" 1 ctl map show nobody
+fails_with "an unknown map: exit status 1" no-map:nobody ctl map show nobody
 check "help" ctl help
 (timeout 600 "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" events >"$work/events.out" 2>&1) &
 follower=$!
@@ -46,12 +51,12 @@ check "events tell of paths" grep -q path "$work/events.out"
 if [ -n "$(getent passwd nobody)" ]; then
 	chmod 755 "$work" "$work/run"
 	chmod 666 "$work/run/pathd.sock"
-	refused "others may not change" "ermission|not allowed|denied" 1 \
+	fails_with "others may not change" not-in-group \
 		setpriv --reuid=nobody --regid=nogroup --clear-groups "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" path fail 0:1
-	refused "others may not read by default" "ermission|not allowed|denied" 1 \
+	fails_with "others may not read by default" not-in-group \
 		setpriv --reuid=nobody --regid=nogroup --clear-groups "$scenario_build/tools/pathctl" --socket "$work/run/pathd.sock" status
 else
 	echo "skip others may not change: the user nobody"
 fi
-refused "a second daemon on the same folder" "another pathd" 1 "$scenario_build/pathd/pathd" --config "$work/pathd.conf" \
+refused "a second daemon on the same folder" "$work/run" 1 "$scenario_build/pathd/pathd" --config "$work/pathd.conf" \
 	--run-dir "$work/run" --state-dir "$work/state"

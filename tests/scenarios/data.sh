@@ -49,8 +49,8 @@ check "served under the new name" nbdinfo "nbd+unix:///?socket=$work/run/nbd/dat
 qemu-io -f raw -c "read 0 4k" -c "sleep 300000" "$(uri data.1)" >/dev/null 2>&1 &
 client=$!
 wait_until 3 eval '[ "$(map_field data.1 stats.clients)" = 1 ]'
-refused "a map in use is not removed" "client|use" 1 ctl map remove data.1
-refused "nor logged out from under its users" "." 1 ctl logout "$iqn"
+fails_with "a map in use is not removed" map-in-use ctl map remove data.1
+fails_with "nor logged out from under its users" last-session ctl logout "$iqn"
 check "unless forced" ctl logout "$iqn" --force
 kill $client 2>/dev/null
 wait $client 2>/dev/null || true

@@ -53,7 +53,7 @@ done
 restart_array other 1 3
 kill -CONT "$pid_b"
 check "the other node knows it" on a wait_until 30 are 31 lost
-check "its status says what to do" eval 'on a ctl status | grep -A 1 "has forgotten all keys" | grep -q "pathctl pr join --all"'
+check "its status says what to do" on a json_matches 0 'any(.problems[]; .hint | contains("pathctl pr join --all"))' ctl status
 check "the victim, too" on b wait_until 30 are 31 lost
 check "it is fenced on the other" on b wait_until 10 are 21 fenced
 nap 5 # it would be back after two looks, one a second

@@ -23,7 +23,7 @@ wait_until 60 fill_database
 scripted add 1 late 8388608 >/dev/null
 ctl rescan --all >/dev/null
 check "a new unit is served" ctl wait mpath1
-refused "it cannot be bound" "disk is full" 1 ctl bind add mpath1
+fails_with "it cannot be bound" store-full ctl bind add mpath1
 rm "$work/state/filling"
 check "until there is room" ctl bind add mpath1
 kill_pathd

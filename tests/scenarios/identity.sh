@@ -30,7 +30,7 @@ commands() { # PORT: reads, writes and others that the map sent over it
 check "two paths are the unit" wait_until 5 has_usable "$map" 2
 check "another identity at login: another map" eval '[ "$(map_of $other)" != "$map" ] && [ -n "$(map_of $other)" ]'
 check "70: same name, other serial number: in no map" eval '[ -z "$(map_of $doubtful)" ]'
-check "and why is told" event_says "in no map"
+check "and why is told" has_event unit-left-out
 
 # ---- another unit behind a path that is in use ----
 

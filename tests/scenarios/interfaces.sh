@@ -39,7 +39,6 @@ says() { # NAME PATTERN COMMAND…: whatever its exit status
 	"$@" >"$work/said" 2>&1
 	check "$name" grep -E -- "$pattern" "$work/said"
 }
-status_says() { ctl status 2>&1 | grep -E -- "$1"; } # PATTERN
 pull() { there ip link set "t$1" down; }
 plug() { there ip link set "t$1" up; }
 
@@ -84,8 +83,8 @@ pull 0
 check "sessions of the pulled interface are lost" wait_until 20 has_from i0 up 0
 equals "the others stay" "$(from i1 up)" 2
 check "I/O continues" io_completes
-check "the status says which" wait_until 20 status_says \
-	"session [0-9]*: not logged in to .* at 10.9.0.10:3260 from i0"
+check "the status says which" wait_until 20 json_matches 0 \
+	'any(.problems[]; (.what | startswith("session ")) and (.reason | test("10.9.0.10:3260.* i0")))' ctl status
 plug 0
 check "they come back by the same" wait_until 30 has_from i0 up 2
 stop_traffic "no I/O error in all of it"
@@ -100,7 +99,7 @@ ip link set i1 name other
 start_pathd
 check "the sessions of i0 are back" wait_until 20 has_from i0 up 2
 equals "those of i1 wait" "$(from i1 up)" 0
-check "and say for what" wait_until 20 status_says "interface i1 is not there"
+check "and say for what" wait_until 20 has_problem no-interface i1
 equals "each has its ISID again" "$(isids)" "$stored"
 ip link set other name i1
 ip link set i1 up
@@ -108,16 +107,16 @@ check "it is there again" wait_until 30 has_from i1 up 2
 
 # ---- what the administrator must know ----
 
-refused "an interface that is not there is told" "interface eth5 is not there" 1 \
+fails_with "an interface that is not there is told" no-interface:eth5 \
 	ctl login "$iqn" --portal 10.9.0.10 --from eth5
 ip link add br1 type bridge
 ip link add p0 type veth peer name p1
 ip link set p0 master br1
-refused "a part of a bridge, too" "p0 is a part of br1" 1 ctl login "$iqn" --portal 10.9.0.10 --from p0
+fails_with "a part of a bridge, too" 'part-of-interface:p0.*br1' ctl login "$iqn" --portal 10.9.0.10 --from p0
 arp_ignore 0
 rp_filter i1 1
-says "doctor finds interfaces that take each other's packets" "^warning: i0: i1 is in the same subnet and answers" ctl doctor
-says "and a filter" "^warning: i1: i0 is .*rp_filter drops" ctl doctor
+says "doctor finds interfaces that take each other's packets" "^warning: i0: .*i1.*arp_ignore" ctl doctor
+says "and a filter" "^warning: i1: .*i0.*rp_filter" ctl doctor
 arp_ignore 1
 rp_filter i1 0
 
@@ -129,7 +128,7 @@ check "one portal, two interfaces" ctl login "$iqn" --portal 10.9.0.10 --from i0
 equals "are two sessions" "$(sessions_up)" 2
 map=$(maps)
 check "traffic over both" start_traffic 600
-proofs() { grep -c "gave up nexus .* told through" "$work/pathd.log"; }
+proofs() { event_count session-reinstated-elsewhere; }
 proofs_after() { [ "$(proofs)" -gt "$1" ]; } # N
 proofs=$(proofs)
 pull 0

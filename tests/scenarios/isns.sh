@@ -62,15 +62,15 @@ end_pathd
 start_pathd
 equals "it is not reported" "$(count_targets) $(ctl status --json | jq .counts.targets)" "0 0"
 equals "but to who wants all" "$(ctl target list --all --names) $(found_by "$folded")" "$folded hidden"
-refused "nobody can log in to it" "is not known" 1 ctl login "$folded"
-refused "it has no portals" "either ADDRESS or --hidden" 2 ctl target add "$folded" 127.0.0.1 --hidden
+fails_with "nobody can log in to it" no-target ctl login "$folded"
+refused "it has no portals" "ADDRESS.*--hidden" 2 ctl target add "$folded" 127.0.0.1 --hidden
 
 refused "a server tells its targets" "^$folded: 2 portals" 0 ctl isns add "$server"
 equals "more than fit into one answer with their portals" "$(count_targets)" 31
 check "this node is registered" is_registered "$host"
 equals "it is no portal" "$(ctl portal list --names)$(ctl status --json | jq .counts.portals)" 0
-refused "and cannot become one" "is there as an iSNS server" 1 ctl portal add "$server"
-refused "nor be removed as one" "no portal" 1 ctl portal remove "$server"
+fails_with "and cannot become one" exists ctl portal add "$server"
+fails_with "nor be removed as one" no-portal ctl portal remove "$server"
 check "a login by what it told, capitals and all" ctl login "$folded"
 equals "through both portals" "$(usable_paths "$(maps)")" 2
 equals "with the options of the hidden one" "$(ctl session list --json | jq -r '[.sessions[].auth_source] | join(" ")')" "target target"
@@ -113,7 +113,7 @@ add_array 9 1
 check "and is notified at its own port" wait_until 10 has_targets 76
 
 end_spawned "$isnsd_pid" KILL
-refused "a server that is away" "cannot ask the iSNS server $server: cannot connect" 1 ctl isns refresh
+fails_with "a server that is away" "isns-failed:$server" ctl isns refresh
 equals "stands in the status" "$(ctl status --json | jq -r '.problems[].what')" "isns $server"
 equals "and takes no target along" "$(count_targets)" 76
 end_pathd
@@ -133,15 +133,15 @@ check "a server that folds names spoils no spelling" ctl login "$folded"
 check "a server is removed" ctl isns remove "$server"
 check "with the registration" wait_until 10 is_gone "$host"
 equals "sessions stay" "$(sessions_up)" 2
-refused "one that never was there" "no iSNS server 127.0.0.1:3205" 1 ctl isns remove 127.0.0.1
+fails_with "one that never was there" no-isns-server:127.0.0.1:3205 ctl isns remove 127.0.0.1
 ctl logout "$folded" >/dev/null
 
 adm --deregister entity-id=tgt && add_tgt "$spelled"
 mkdir "$work/conf.d"
 printf '[isns localhost:%s]\n[login %s]\n' "${isns_ports[0]}" "$folded" >"$work/conf.d/storage.conf"
 refused "a file says a server, by name, and a login" "^login $folded at .*: logged in" 0 ctl reload
-refused "once" "^nothing changed$" 0 ctl reload
-refused "no command takes it back" "conf.d/storage.conf" 1 ctl isns remove "localhost:${isns_ports[0]}"
+check_json "once" 0 '.changes == []' ctl reload
+fails_with "no command takes it back" set-elsewhere:conf.d/storage.conf ctl isns remove "localhost:${isns_ports[0]}"
 rm "$work/conf.d/storage.conf"
 refused "but the file does" "^isns localhost:${isns_ports[0]}: forgotten" 0 ctl reload
 
@@ -172,13 +172,13 @@ behave targets 1
 check "one that was forgotten is made again" wait_until 10 has_requests 1 2
 check "and the time of forgotten targets ends" wait_until 20 has_targets 1
 behave endless
-refused "an answer without end" "more than 4194304 bytes" 1 ctl isns refresh
+fails_with "an answer without end" isns-failed:4194304 ctl isns refresh
 behave garbage
-refused "another protocol" "speaks version" 1 ctl isns refresh
+fails_with "another protocol" isns-failed:version ctl isns refresh
 behave silent
 printf '[session]\nlogin-timeout = 1000\nresponse-timeout = 1000\n' >"$work/pathd.conf"
 ctl reload >/dev/null || exit 1
-refused "no answer" "within 1000 ms|timed out" 1 ctl isns refresh
+check_json "no answer" 1 '.fault | .cause == "isns-failed" and .code == 110' ctl isns refresh
 equals "none of them takes a target" "$(count_targets)" 1
 end_pathd
 start_pathd

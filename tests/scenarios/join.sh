@@ -20,8 +20,7 @@ check "the first target makes the map" wait_until 5 has_usable "$map" 1
 check "log in to the second" ctl login "$null:1" --persistent
 check "it has the same unit, and joins" wait_until 5 has_usable "$map" 2
 attach_target=$iqn attach "${null_ports[0]}" --persistent
-check "a clone does not join, and the status says why" wait_until 5 eval \
-	'ctl status | grep -q "not joined with map $map: a reservation key .* not seen"'
+check "a clone does not join, and the status says why" wait_until 5 has_problem unit-left-out "$map.*reservation key.*same-storage"
 equals "no path of it is in the map" "$(paths_to "$iqn")" 0
 check "it writes" timeout 30 qemu-io -f raw -c "write -P 17 1M 64k" "$(uri "$map")"
 check "what was written is read, through whichever path" timeout 30 qemu-io -f raw \
@@ -30,5 +29,5 @@ check "what was written is read, through whichever path" timeout 30 qemu-io -f r
 kill_pathd
 start_pathd
 check "after a crash both are in again" wait_until 10 has_usable "$map" 2
-check "and the clone is not" wait_until 10 eval 'ctl status | grep -q "not joined with map $map"'
+check "and the clone is not" wait_until 10 has_problem unit-left-out "$map"
 equals "still no path of it" "$(paths_to "$iqn")" 0

@@ -23,7 +23,7 @@ for auth in None CHAP "CHAP Mutual"; do
 	esac
 	check "discovery, istgt $auth" ctl portal add "$portal"
 	[ "$auth" = None ] ||
-		refused "a wrong secret, istgt $auth" "uthentication" 1 ctl login "$istgt_iqn" --portal "$portal" --user carol --secret-file "$work/wrong"
+		fails_with "a wrong secret, istgt $auth" login-unauthenticated ctl login "$istgt_iqn" --portal "$portal" --user carol --secret-file "$work/wrong"
 	check "login, istgt $auth" ctl login "$istgt_iqn" "${options[@]}"
 	map=$(maps | head -1)
 	equals "two paths, istgt $auth" "$(usable_paths "$map")" 2

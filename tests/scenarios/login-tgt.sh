@@ -46,8 +46,8 @@ check "logout" ctl logout "$iqn"
 equals "ends the sessions" "$(sessions_up)" 0
 equals "and the map" "$(maps)" ""
 
-refused "CHAP is needed where the target wants it" "uthentication" 1 ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}"
-refused "a wrong secret is refused" "uthentication" 1 ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice --secret-file "$work/wrong"
+fails_with "CHAP is needed where the target wants it" login-unauthenticated ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}"
+fails_with "a wrong secret is refused" login-unauthenticated ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice --secret-file "$work/wrong"
 check "one-way CHAP" ctl login "$iqn.chap" --portal "127.0.0.1:${tgt_ports[0]}" --user alice --secret-file "$work/one"
 equals "the session says so" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].auth')" chap
 check "logout of it" ctl logout "$iqn.chap"
@@ -55,7 +55,7 @@ refused "mutual CHAP: a target that cannot prove itself" "." 1 \
 	ctl login "$iqn.mutual" --portal "127.0.0.1:${tgt_ports[0]}" --user bob --secret-file "$work/two" --target-secret-file "$work/wrong"
 check "mutual CHAP" ctl login "$iqn.mutual" --portal "127.0.0.1:${tgt_ports[0]}" --user bob --secret-file "$work/two" --target-secret-file "$work/target"
 equals "the session says that too" "$(ctl session list --json | jq -r '[.sessions[] | select(.state == "up")][0].auth')" mutual_chap
-refused "the same secret both ways is refused" "differ|same|equal" 1 \
+fails_with "the same secret both ways is refused" invalid \
 	ctl login "$iqn.mutual" --portal "127.0.0.1:${tgt_ports[1]}" --user bob --secret-file "$work/two" --target-secret-file "$work/two"
 ctl support >"$work/support.txt"
 check "a report of a fault has the session" grep -q '"auth": "mutual_chap"' "$work/support.txt"
@@ -87,10 +87,10 @@ equals "two maps" "$(maps | wc -l)" 2
 equals "the status names the remedy" "$(ctl status --json | jq '[.problems[] | select(.hint | test("same-storage"))] | length')" 1
 
 with_secret() { ctl login "$iqn.digest" --portal "$first_portal" --user alice --secret-file "$work/one" "$@"; }
-refused "a secret that the target does not ask for" "AuthMethod|uthentication" 1 with_secret
+fails_with "a secret that the target does not ask for" login-unauthenticated with_secret
 printf '%s\n' '[chap]' 'allow-none = yes' >>"$work/pathd.conf"
 check "may be allowed" ctl reload
-refused "but the target must prove itself where that is asked" "AuthMethod|uthentication" 1 with_secret \
+fails_with "but the target must prove itself where that is asked" login-unauthenticated with_secret \
 	--target-user target-name --target-secret-file "$work/target"
 check "and is then left out" with_secret --one-way
 unasked=$(ctl session list --json | jq '[.sessions[] | select(.target | endswith(".digest")) | select(.chap_user == "alice")][0]')

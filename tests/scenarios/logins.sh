@@ -42,7 +42,7 @@ check "a secret that the target has already" log_in second-secret
 check "counts from the next login on" drop_each
 check "a secret that the target does not have yet" log_in third-secret
 check "hinders no login" drop_each
-check "and the session says so" grep -q "refuses what is new" <<<"$(ctl session show 1)"
+check "and the session says so" json_matches 0 '.session | .former and .last_error != ""' ctl session show 1
 set_secret third-secret
 check "until the target has it" drop_each
 equals "and all is well" "$(ctl session list --json | jq -r '[.sessions[].last_error] | join("")')" ""
@@ -88,7 +88,7 @@ printf its-next-secret >"$work/theirs"
 start_pathd - <<<"$proof"
 check "what it proves changes in the file while no daemon runs: it is let in as before" \
 	wait_until 20 has_usable "$map" 2
-check "and the session says so" grep -q "of before" <<<"$(ctl session show 1)"
+check "and the session says so" json_matches 0 '.session | .former and .last_error != ""' ctl session show 1
 check "logout of that" ctl logout "$iqn"
 tgt --op unbind --mode account --tid 1 --user target --outgoing
 end_pathd
@@ -115,8 +115,8 @@ check "a secret of the target for this login" rotate third-secret --user host --
 set_secret first-secret
 check "a new secret alone" rotate first-secret
 equals "leaves the rest as it was" "$(rotate first-secret --user host --target-user target \
-	--target-secret-file "$work/theirs" | grep -c "logged in already$")" 2
-refused "and must not be the target's" "both must differ" 1 rotate theirs
+	--target-secret-file "$work/theirs" --json | jq '[.results[] | select(.unchanged)] | length')" 2
+fails_with "and must not be the target's" invalid rotate theirs
 check "logged out" ctl logout "$iqn"
 set_secret second-secret
 check "so it is for a login that is only stored" rotate second-secret --persistent-only

@@ -70,7 +70,7 @@ at_once() {
 		runs+=($!)
 	done 2>"$work/at-once"
 	wait "${runs[@]}"
-	! grep 'cannot write' "$work/at-once"
+	! grep -F pathd.prom "$work/at-once"
 }
 check "runs at the same time leave each other's file alone" at_once
 

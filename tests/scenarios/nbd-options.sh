@@ -75,7 +75,7 @@ beside 2 bash -c "timeout 60 qemu-io -r -f raw -c 'read 0 4k' '$(uri "$map")'
 	'$scenario_build/tools/pathctl' --socket '$work/run/pathd.sock' status" >"$work/beside.out"
 check "the third connection hears why it is refused" grep "reported: .*max-clients in .nbd." "$work/beside.out"
 check "the status says it" grep -E "map $map.*max-clients" "$work/beside.out"
-check "and an event" grep "$map.*turned away: .*max-clients" <<<"$(ctl events --past --after 0)"
+check "and an event" has_event map-crowded "$map.*max-clients"
 is_ok() { [ "$(ctl status --json | jq -r .state)" = ok ]; }
 check "until there is room" wait_until 10 is_ok
 check "then there is room again" nbdinfo "$(uri "$map")"

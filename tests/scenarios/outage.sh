@@ -20,7 +20,7 @@ map_state_is() { [ "$(map_field "$map" state)" = "$1" ]; }
 start_traffic 3000 || exit 1
 proxy all down >/dev/null
 check "all paths down: the map queues" wait_until 5 eval '[ "$(map_field "$map" state)" = queueing ]'
-check "and is told to do so for 15 minutes" grep -Eq "I/O waits, and fails in (900|8[0-9][0-9]) s" <<<"$(ctl status)"
+check "and is told to do so for 15 minutes" grep -Eq "map $map: .* (900|8[0-9][0-9]) s" <<<"$(ctl status)"
 proxy all pass >/dev/null
 check "all paths down: I/O completes afterwards" io_completes
 stop_traffic "all paths down: no I/O error"

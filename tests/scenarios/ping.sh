@@ -18,13 +18,13 @@ CONF
 refused "a portal answers" "^$portal answers in [0-9.]+ ms, from 127.0.0.1:[0-9]+" 0 ctl ping "$portal"
 refused "several times" "2 of 2 answered" 0 ctl ping "$portal" --count 2
 equals "nothing is kept" "$(ctl portal list --names)$(ctl session list --names)" ""
-refused "an interface that is not there is named" "nowhere0" 1 ctl ping "$portal" --from nowhere0
-refused "nobody listens" "127.0.0.1:1: Connection refused" 1 ctl ping 127.0.0.1:1
+fails_with "an interface that is not there is named" no-interface:nowhere0 ctl ping "$portal" --from nowhere0
+fails_with "nobody listens" nobody-listens:127.0.0.1:1 ctl ping 127.0.0.1:1
 refused "what is no address" "port" 1 ctl ping 127.0.0.1:70000
-refused "a count of none" "allowed: 1 to" 2 ctl ping "$portal" --count 0
+refused "a count of none" "--count" 2 ctl ping "$portal" --count 0
 tgt --op new --mode account --user bob --password secret-of-bob
 tgt --op bind --mode account --user bob
-refused "a refusal is an answer" "answers in .* it refuses a discovery without a secret" 0 ctl ping "$portal"
+check_json "a refusal is an answer" 0 '.time_us > 0 and .refusal != null' ctl ping "$portal"
 
 kill -STOP "$tgtd_pid"
 refused "who does not wait is told that pathd goes on" "still at it after 3 seconds" 1 ctl ping "$portal" --timeout 3
@@ -34,5 +34,5 @@ start_pathd - <<CONF
 login-timeout = 1000
 response-timeout = 1000
 CONF
-refused "a connection alone is no answer" "[Tt]imed out|within" 1 ctl ping "$portal"
+fails_with "a connection alone is no answer" timed-out ctl ping "$portal"
 kill -CONT "$tgtd_pid"

@@ -72,8 +72,8 @@ stop_traffic "no I/O error through all of it"
 
 refused "an unknown policy names the allowed ones" "round-robin.*least-blocks|allowed" 1 ctl policy set "$map" fastest
 refused "an unknown path" "9:9" 1 ctl policy set "$map" failover --preferred 9:9
-refused "a path named twice" "twice|duplicate" 1 ctl policy set "$map" weighted-paths --weight "$a=1" --weight "$a=2"
-refused "two primaries for failover" "path $b: path $a is primary" 1 ctl policy set "$map" failover --primary "$a" --primary "$b"
+fails_with "a path named twice" "bad-policy:$a" ctl policy set "$map" weighted-paths --weight "$a=1" --weight "$a=2"
+fails_with "two primaries for failover" "bad-policy:$b.*$a" ctl policy set "$map" failover --primary "$a" --primary "$b"
 refused "all paths standby" "primary" 1 ctl policy set "$map" round-robin-subset --standby "$a" --standby "$b" --standby "$c" --standby "$d"
 equals "after refusals the policy is as it was" "$(map_field "$map" policy)" round-robin-subset
 end_pathd

@@ -35,7 +35,7 @@ check "the session is behind two hops" address_is "$third"
 ctl logout "$attach_target" >/dev/null
 
 redirect "$third" temporary "$first"
-refused "redirects in a circle end" "moves in a circle" 1 ctl login "$attach_target"
+fails_with "redirects in a circle end" redirect-loop ctl login "$attach_target"
 ctl logout "$attach_target" >/dev/null 2>&1
 scripted portal "$second" login normal >/dev/null
 scripted portal "$third" login normal >/dev/null

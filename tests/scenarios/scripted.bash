@@ -42,4 +42,3 @@ path_state() { ctl path list --json | jq -r ".paths[] | select(.portal == \"127.
 path_state_is() { [ "$(path_state "$1")" = "$2" ]; } # PORT STATE
 map_is() { [ "$(map_field "$map" "$1")" = "$2" ]; } # FIELD VALUE
 sessions_are_up() { [ "$(sessions_up)" = "$1" ]; } # N
-event_says() { ctl events --past --after 0 | grep -qE -- "$1"; } # PATTERN

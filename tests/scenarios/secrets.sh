@@ -56,7 +56,7 @@ target-secret-file = $work/theirs
 CONF
 check "a discovery with a password that nobody asks for" ctl portal add "127.0.0.1:${tgt_ports[0]}"
 check "the target is known" ctl target add "$iqn" "127.0.0.1:${tgt_ports[0]}"
-refused "a login with a wrong secret" "uthentication" 1 \
+fails_with "a login with a wrong secret" login-unauthenticated \
 	ctl login "$iqn" --user bob --secret-file "$work/wrong" --target-secret-file "$work/theirs"
 check "a login with the right ones" \
 	ctl login "$iqn" --user bob --secret-file "$work/ours" --target-secret-file "$work/theirs"

@@ -107,7 +107,7 @@ errors_of "reservation conflict: EPERM" "not permitted" write_block 100 1
 scripted heal 0 >/dev/null
 scripted fault 0 any -1 02 7 27 07 100 107 >/dev/null
 errors_of "thin provisioning full: ENOSPC" "No space left" write_block 100 1
-says_full() { ctl status --json | jq -e '[.problems[].reason | select(test("no space left"))] | length == '"$1"; }
+says_full() { [ "$(problem_count unit-full)" = "$1" ]; }
 check "thin provisioning full: the status says so" says_full 1
 scripted heal 0 >/dev/null
 check "thin provisioning has room again" write_block 100 1

@@ -89,4 +89,4 @@ scripted set slow_writes 1500 >/dev/null
 check "a write that takes longer than path-timeout is done in the end" \
 	timeout 100 qemu-io -f raw -c "write -P 5 1M 4k" "$(uri "$map")"
 scripted set slow_writes 0 >/dev/null
-check "an event says why it took so long" event_says "silence again"
+check "an event says why it took so long" has_event path-timeout-extended

@@ -30,7 +30,7 @@ for read in 1 2 3 4; do
 	check "read $read after the window of one path closed" read_block
 done
 check "the other path is used" eval '[ "$(in_use)" != "$first" ]'
-check "an event says why" event_says "command window stayed closed for 2000 ms"
+check "an event says why" has_event session-lost "command window.* 2000 ms"
 
 scripted set window 0 >/dev/null
 read_block >"$work/read.out" 2>&1 &

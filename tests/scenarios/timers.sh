@@ -50,7 +50,7 @@ equals "a map has its own timers from its start" "$(timers "$one")" "70000 2000 
 reload "[map $wwid]" 'retry-count = 2' >/dev/null
 check "a reload names a map whose timers change" grep "$one" <(reload "[map $wwid]" 'retry-count = 3')
 equals "and not when they stay" "$(ctl reload | grep -c "$one")" 0
-refused "a timer out of range" 'retry-count=31: must be auto or 1 to 30 repetitions, pathd.conf:9' 1 \
+refused "a timer out of range" 'retry-count=31.*auto.* 30.*pathd.conf:9' 1 \
 	reload "[map $wwid]" 'retry-count = 31'
 reload >/dev/null
 equals "timers that no file says any more" "$(timers "$one")" "0 600000 auto auto 500000"

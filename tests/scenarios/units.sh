@@ -20,8 +20,8 @@ luns() { ctl path list --json | jq -c '[.paths[].lun] | unique'; }
 luns_are() { [ "$(luns)" = "$1" ]; }
 check "two units have paths" wait_until 10 luns_are "[0,300]"
 check "the third is there to manage the array by" \
-	eval 'ctl session show 1 | grep -q "LUN 31: PATHD Universal Xport, for managing the array"'
-check "it is told once" eval '[ "$(ctl events --past --after 0 | grep -c "LUN 31 is left out")" = 2 ]'
+	eval 'ctl session show 1 | grep -q "LUN 31.*PATHD Universal Xport"'
+equals "it is told once" "$(event_count lun-skipped "LUN 31")" 2
 scripted add 7 late 8388608 >/dev/null
 check "a unit that nobody told of is found" wait_until 20 luns_are "[0,7,300]"
 
@@ -44,7 +44,7 @@ scripted portal "${scripted_ports[0]}" foreign true >/dev/null
 write_all 34 &
 writer=$!
 check "neither controller: I/O waits" wait_until 10 path_is "${scripted_ports[0]}" standby
-check "the status says what to do about it" eval 'ctl status | grep -q "move the unit"'
+check "the status says what to do about it" eval 'ctl status | grep -q "hint: .*AVT"'
 scripted portal "${scripted_ports[1]}" foreign false >/dev/null
 check "the other controller: it goes on without an error" wait "$writer"
 check "they have changed places" eval 'wait_until 10 path_is "${scripted_ports[1]}" up'

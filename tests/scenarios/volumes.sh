@@ -16,12 +16,12 @@ waiter() { # NAME ARGUMENT…: $spawned
 
 start_scripted --lun 0=base,8388608 --lun 5=five,8388608 || exit 1
 target=$attach_target
-refused "without a daemon waiting ends" "cannot reach pathd" 3 ctl wait data --timeout 1
+refused "without a daemon waiting ends" "pathd.sock" 3 ctl wait data --timeout 1
 waiter one wait data
 one=$spawned
 start_pathd
-says "nothing is bound: nothing is waited for" "0 bound" ctl bind wait
-refused "a map that nobody knows is missing" "map data is missing after 1 s: no map has this name" 1 \
+check_json "nothing is bound: nothing is waited for" 0 '.volumes == []' ctl bind wait
+check_json "a map that nobody knows is missing" 1 '.volumes[0] | .state == "missing" and .identity == ""' \
 	ctl wait data --timeout 1
 check "log in" attach "${scripted_ports[0]}" || exit 1
 check "who began before the daemon waits still" kill -0 "$one"
@@ -30,30 +30,30 @@ check "until his map is there" wait "$one"
 wwid=$(ctl wait data --json | jq -r '.volumes[0].identity')
 check "a WWID may have capitals, as on a label" ctl wait "${wwid^^}"
 check "for other commands, too" ctl map show "${wwid^^}"
-refused "a name may not" "no map has this name" 1 ctl wait DATA --timeout 1
+check_json "a name may not" 1 '.volumes[0] | .state == "missing" and .identity == ""' ctl wait DATA --timeout 1
 
 # ---- binding ----
 
-refused "a mistyped name is not bound" "there is no map date; there are: .*data" 1 ctl bind add date
-refused "nor is no name" "or give --all" 2 ctl bind add
+fails_with "a mistyped name is not bound" 'no-map:date.*data' ctl bind add date
+refused "nor is no name" "--all" 2 ctl bind add
 says "a map that would not come back is told" "data: bound; but no persistent login" ctl bind add data
-says "again: nothing changed" "data: was bound already" ctl bind add data
+check_json "again: nothing changed" 0 "$unchanged" ctl bind add data
 ctl login "$target" --persistent >/dev/null
-equals "all: the other one" "$(ctl bind add --all)" "mpath1: bound"
-says "again: nothing changed" "nothing changed" ctl bind add --all
+equals "all: the other one" "$(ctl bind add --all --json | jq -r '.results[].what')" mpath1
+check_json "again: nothing changed" 0 '.results == []' ctl bind add --all
 ctl map rename mpath1 logs
 equals "a binding follows its unit" "$(bound)" "data ready, logs ready"
-says "both are there" "2 bound, none missing" ctl bind wait
+check_json "both are there" 0 '[.volumes[].state] == ["ready", "ready"]' ctl bind wait
 says "the status is content" "ok" ctl status --check
 
 # ---- missing ----
 
 check "one goes" ctl unit detach logs
 equals "it is missing" "$(bound)" "data ready, logs missing"
-refused "waiting fails, and says why" "map logs is missing after 1 s: its unit is not there" 1 \
+check_json "waiting fails, and says why" 1 'any(.volumes[]; .name == "logs" and .state == "missing" and .reason != "")' \
 	ctl bind wait --timeout 1
-equals "of this one only" "$(ctl bind wait --timeout 1 2>&1 | grep -c 'is missing')" 1
-refused "the status misses it" "logs: bound, but not there" 2 ctl status --check --timeout 120
+equals "of this one only" "$(ctl bind wait --timeout 1 2>&1 | grep -c '^pathctl: ')" 1
+check_json "the status misses it" 2 '.counts.maps_absent == 1 and .problems[0].what == "map logs"' ctl status --check --timeout 120
 waiter all bind wait
 all=$spawned
 kill_pathd
@@ -65,14 +65,14 @@ check "it comes" ctl unit attach "$(ctl bind list --json | jq -r '.volumes[] | s
 check "and he goes on" wait "$all"
 path=$(ctl map show logs --json | jq -r '.paths[0].name')
 ctl path fail "$path" --force
-refused "a map without a path is not ready" "no path can be used" 1 ctl wait logs --timeout 1
+check_json "a map without a path is not ready" 1 '.volumes[0] | .state == "missing" and .identity != ""' ctl wait logs --timeout 1
 ctl path reinstate "$path"
 
 # ---- not any more ----
 
-says "a binding ends" "data: not bound any more" ctl bind remove data
-says "again: nothing changed" "data: was not bound" ctl bind remove data
-refused "a mistyped name is told what is bound" "bound are: logs" 1 ctl bind remove log
+check_json "a binding ends" 0 "$unchanged | not" ctl bind remove data
+check_json "again: nothing changed" 0 "$unchanged" ctl bind remove data
+fails_with "a mistyped name is told what is bound" no-map:logs ctl bind remove log
 end_pathd
 start_pathd
 equals "also after a restart" "$(ctl bind list --names)" logs
@@ -83,7 +83,7 @@ check "its unit comes as a new one" ctl wait mpath0
 equals "which is not bound" "$(ctl bind list --names)" ""
 ctl bind add --all >/dev/null
 check "all bindings end" ctl bind remove --all
-says "again: nothing changed" "nothing changed" ctl bind remove --all
+check_json "again: nothing changed" 0 '.results == []' ctl bind remove --all
 
 # ---- at boot ----
 
@@ -100,4 +100,4 @@ for answer in early, early, {"parameters": {"volumes": [{"name": "data", "state"
         client.sendall(json.dumps(answer).encode() + b"\0")
 PYTHON
 spawn early.log python3 "$work/early.py" "$work/early.sock"
-says "the early daemon is waited out" "1 bound" "$scenario_build/tools/pathctl" --socket "$work/early.sock" bind wait
+check_json "the early daemon is waited out" 0 '.volumes | length == 1' "$scenario_build/tools/pathctl" --socket "$work/early.sock" bind wait

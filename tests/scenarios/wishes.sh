@@ -25,11 +25,11 @@ say_portals() { # what all nodes have
 }
 reload() { # NAME PATTERN: it says so, and changes nothing the second time
 	refused "$1" "$2" 0 ctl reload
-	refused "$1: once" "^nothing changed$" 0 ctl reload
+	check_json "$1: once" 0 '.changes == []' ctl reload
 }
 
 start_pathd
-refused "nothing is said, and nothing changes" "^nothing changed$" 0 ctl reload
+check_json "nothing is said, and nothing changes" 0 '.changes == []' ctl reload
 say_portals
 reload "portals and logins come" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
 equals "with a session through each portal" "$(sessions_up)" 2
@@ -37,10 +37,10 @@ equals "and two maps" "$(maps | wc -l)" 2
 map=$(maps | head -1)
 wwid=$(map_field "$map" identity)
 
-refused "a command does not take back what a file says" "conf.d/storage.conf" 1 ctl portal remove "127.0.0.1:${tgt_ports[0]}"
-refused "nor a login" "conf.d/storage.conf" 1 ctl persistent remove "$iqn"
+fails_with "a command does not take back what a file says" set-elsewhere:conf.d/storage.conf ctl portal remove "127.0.0.1:${tgt_ports[0]}"
+fails_with "nor a login" set-elsewhere:conf.d/storage.conf ctl persistent remove "$iqn"
 check "logged out for now" ctl logout "$iqn" --portal "127.0.0.1:${tgt_ports[1]}"
-refused "the status misses that portal" "login $iqn: conf.d/storage.conf:3 says .* at 127.0.0.1:${tgt_ports[1]}, but" 0 ctl status
+refused "the status misses that portal" "login $iqn: .*conf.d/storage.conf:3.* 127.0.0.1:${tgt_ports[1]}" 0 ctl status
 refused "and so does monitoring" "^pathd degraded" 1 ctl status --check
 reload "a reload logs in again" "^login $iqn at 127.0.0.1:${tgt_ports[1]}: logged in"
 
@@ -62,15 +62,15 @@ policy = failover
 CONF
 reload "a map gets its name and its policy" "^map $map: has another name"
 equals "which count" "$(map_field data policy)" failover
-refused "a command does not change that" "the policy of map data is set in conf.d/maps.conf:1" 1 ctl policy set data round-robin
-refused "nor the name" "the name of map data is set in conf.d/maps.conf:1" 1 ctl map rename data other
+fails_with "a command does not change that" set-elsewhere:conf.d/maps.conf:1 ctl policy set data round-robin
+fails_with "nor the name" set-elsewhere:conf.d/maps.conf:1 ctl map rename data other
 rm "$work/conf.d/maps.conf"
 reload "without the file" "^map data: has other settings"
 equals "the policy is the usual one" "$(map_field data policy)" least-queue-depth
 
 say_portals
 echo "data-digest = md5" >>"$storage"
-refused "a mistake is named" "data-digest=md5: must be none.*storage.conf:7" 1 ctl reload
+fails_with "a mistake is named" 'bad-configuration:data-digest=md5.*none.*storage.conf:7' ctl reload
 equals "and nothing is changed" "$(sessions_up)" 2
 say_portals
 sed -i "s/^secret-file.*/secret-file = \/nowhere/" "$storage"
@@ -84,13 +84,13 @@ end_pathd
 start_pathd
 check "all is there after a restart" wait_until 20 eval '[ "$(sessions_up)" = 2 ]'
 equals "sessions have the same numbers" "$(session_numbers)" "$numbers"
-refused "and nothing is to be done" "^nothing changed$" 0 ctl reload
+check_json "and nothing is to be done" 0 '.changes == []' ctl reload
 
 check "logged out everywhere" ctl logout "$iqn"
-refused "the status misses the login" "^pathd degraded: login $iqn: conf.d/storage.conf:3 says .* no session" 1 ctl status --check
+refused "the status misses the login" "^pathd degraded: login $iqn: .*conf.d/storage.conf:3" 1 ctl status --check
 echo "[login $iqn-mistyped]" >"$work/conf.d/typo.conf"
-refused "a target that nobody has is an error" "no portal has told of it, conf.d/typo.conf:1" 1 ctl reload
-refused "that stays in the status" "login $iqn-mistyped: conf.d/typo.conf:1 says .* no portal has told" 0 ctl status
+fails_with "a target that nobody has is an error" no-target:conf.d/typo.conf:1 ctl reload
+refused "that stays in the status" "login $iqn-mistyped: .*conf.d/typo.conf:1" 0 ctl status
 rm "$work/conf.d/typo.conf"
 check "until its file is gone" eval 'ctl reload && wait_until 10 ctl status --check'
 
@@ -107,7 +107,7 @@ client=$!
 targets_pids+=("$client")
 check "a client comes" wait_until 10 eval '[ "$(map_field data stats.clients)" -gt 0 ]'
 rm "$storage"
-refused "what is in use is not logged out" "data has 1 user" 1 ctl reload
+fails_with "what is in use is not logged out" still-used:data ctl reload
 check "and stays, with all its paths" has_usable data 2
 end_spawned "$client"
 check "its user goes" wait_until 10 eval '[ "$(map_field data stats.clients)" = 0 ]'
@@ -137,7 +137,7 @@ equals "and so does an option" "$(logins ".queue_depth == 16")" 0
 rm "$storage"
 check "all goes" ctl reload
 printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "user = alice" "secret-file = $work/secret" "[login $iqn]" >"$storage"
-refused "the portal's secret counts for its targets" "authentication failed" 1 ctl reload
+fails_with "the portal's secret counts for its targets" login-unauthenticated ctl reload
 sed -i "s/^secret-file.*/secret-file = ${work//\//\\/}\/new-secret/" "$storage"
 reload "a new one is read" "^portal 127.0.0.1:${tgt_ports[0]}: is asked"
 check "and counts for them, too" wait_until 10 eval '[ "$(sessions_up)" = 1 ]'
@@ -155,12 +155,12 @@ printf '[sesion]\n' >"$work/conf.d/zone.conf"
 end_pathd
 start_pathd
 check "a mistake in a file hinders no start" wait_until 20 eval '[ "$(ctl portal list --json | jq ".portals | length")" = 2 ]'
-check "the status names it" grep -q "data-digest=md5: must be none" <<<"$(ctl status 2>&1)"
+check "the status names it" has_problem configuration-refused data-digest=md5
 check "and so does an event" eval 'ctl events --past --json | grep -q "\"configuration-refused\""'
 refused "a reload changes nothing before it is mended" "data-digest=md5" 1 ctl reload
 rm "$work/conf.d/zone.conf"
 cp "$work/right" "$storage"
-refused "then all is as it was" "^nothing changed$" 0 ctl reload
-check "and the status is content with it" eval '! ctl status 2>&1 | grep -q md5'
+check_json "then all is as it was" 0 '.changes == []' ctl reload
+equals "and the status is content with it" "$(problem_count configuration-refused)" 0
 printf '%s\n' "[portal 127.0.0.1:${tgt_ports[0]}]" "time2wait = 1" >"$storage"
-equals "when one goes the other one is asked once" "$(ctl reload | grep -c "is asked")" 1
+equals "when one goes the other one is asked once" "$(ctl reload | grep -c "^portal 127.0.0.1:${tgt_ports[0]}: ")" 1

@@ -130,14 +130,14 @@ within() { # SECONDS COMMAND…: it succeeds by then
 		sleep 0.2
 	done
 }
-status_says() { pathctl status | grep -q "$1"; }
+status_says() { pathctl status --check | grep -q "$1"; }
 
 first_session() {
 	local began
 	began=$(seconds)
 	play Install '^apt install' && play "A first session" || return
 	echo "# the first session took $(($(seconds) - began)) s" >&2
-	check "nothing is wrong" status_says '^pathd .* ok$' || pathctl status >&2
+	check "nothing is wrong" pathctl status --check || pathctl status >&2
 	# As pathd(8) has it.
 	man_line=$(sed -n 's,^/dev/mapper/mpath0 ,&,p' docs/man/pathd.8)
 	check "the man page has a line for fstab" [ -n "$man_line" ] && echo "$man_line" >>/etc/fstab
@@ -162,11 +162,11 @@ goes_on() { # more was written
 }
 second_session() {
 	check "after a reboot it is mounted" eval '[ "$(cat /mnt/file)" = "from before" ]' || return
-	check "with all paths" within 30 status_says '^pathd .* ok$'
+	check "with all paths" within 30 pathctl status --check
 	start_writing
 	check "a path's cable is pulled: I/O goes on" eval 'ip link set i1 down && goes_on'
-	check "and the status says so" within 30 status_says '1 of 2 paths can be used'
-	check "it comes back" eval 'ip link set i1 up && within 60 status_says "^pathd .* ok$"'
+	check "and the status says so" within 30 status_says 'paths_usable=1;;;0;2'
+	check "it comes back" eval 'ip link set i1 up && within 60 pathctl status --check'
 	check "the daemon starts anew: I/O goes on" eval 'systemctl restart pathd && goes_on'
 	check "an upgrade: I/O goes on" eval 'dpkg -i /root/pathd.deb && goes_on'
 	refused "a mounted volume is not logged out" 'in use|clients' 1 pathctl logout --all

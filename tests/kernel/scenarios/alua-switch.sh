@@ -22,7 +22,6 @@ stand_by() { echo 2 >"${groups[$1]}/alua_access_state"; } # K
 state_of() { echo "$(<"${groups[$1]}/alua_access_state")"; } # K: 0 is optimized
 path_of() { ctl path list --json | jq -r ".paths[] | select(.portal == \"10.0.$1.2:3260\") | .$2"; } # K FIELD
 path_is() { [ "$(path_of "$1" state)" = "$2" ]; } # K STATE
-told() { ctl events --past --after 0 | grep -qE -- "$1"; } # PATTERN
 echo 1 >"${groups[1]}/preferred"
 stand_by 2
 
@@ -41,7 +40,7 @@ check "device-mapper may not use that path" wait_until 30 has_active "$map" 1
 
 check "traffic" start_traffic 600
 fault refuse on 1
-check "failover: pathd switches" wait_until 60 told "switched to port group 18: no path"
+check "failover: pathd switches" wait_until 60 has_event port-group-switched "port group 18"
 equals "failover: LIO has done it" "$(state_of 2) $(<"${groups[2]}/alua_access_status")" \
 	"0 Altered by Explicit STPG"
 check "failover: it writes" wait_until 30 write
@@ -53,14 +52,17 @@ check "the second stands by again" wait_until 30 path_is 2 standby
 echo 3 >"${groups[1]}/alua_access_state"
 is_optimized() { [ "$(state_of "$1")" = 0 ] && path_is "$1" up; } # K
 check "unavailable: the other group is made active" wait_until 60 is_optimized 2
+events_after=$(ctl status --json | jq .last_event)
 stand_by 1
-check "failback: the preferred group is made active" wait_until 60 told "switched to port group 17: the preferred"
+check "failback: the preferred group is made active" wait_until 60 has_event port-group-switched "port group 17"
 stand_by 2
 check "failback: it carries I/O" wait_until 30 is_optimized 1
 check "and the other stands by" wait_until 30 path_is 2 standby
 
+events_after=$(ctl status --json | jq .last_event)
 stand_by 1
-check "all stand by: the preferred group is made active" wait_until 60 told "switched to port group 17: no path"
+check "all stand by: the preferred group is made active" wait_until 60 has_event port-group-switched "port group 17"
+events_after=0
 check "all stand by: it writes" wait_until 30 write
 stop_traffic "no I/O error"
 
@@ -79,8 +81,8 @@ check "which sees it" wait_until 60 is_state fenced
 stand_by 1
 stand_by 2
 check "fenced: all stand by" wait_until 30 path_is 1 standby
-refused "fenced: map switch is refused" "may not switch" 1 ctl map switch "$map"
+fails_with "fenced: map switch is refused" "refused:$map" ctl map switch "$map"
 nap 2 # five times its pause
-equals "fenced: it asks for nothing" "$(state_of 1) $(state_of 2) $(told "cannot switch" && echo tried)" "2 2 "
+equals "fenced: it asks for nothing" "$(state_of 1) $(state_of 2) $(event_count port-group-switch-failed)" "2 2 0"
 check "the node that is in may" on b ctl map switch "$map"
 end_node b

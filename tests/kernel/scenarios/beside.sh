@@ -48,8 +48,8 @@ lio_target "$iqn" 2 one
 
 start_multipathd - <<<""
 refused "beside multipathd pathd does not start" \
-	"multipathd runs, .*systemctl mask --now multipathd.socket multipathd.service" 1 pathd
-refused "doctor says so" "^problem: multipathd: it runs \(pid $multipathd_pid\)" 1 doctor
+	"systemctl mask --now multipathd.socket multipathd.service" 1 pathd
+refused "doctor says so" "^problem: multipathd: .*$multipathd_pid" 1 doctor
 end_multipathd
 
 # ---- with the administrator's word ----
@@ -67,7 +67,7 @@ equals "it has a name that multipathd does not take for its own" \
 	"$(dmsetup info -c --noheadings -o uuid "$map" | cut -c1-6)" "pathd-"
 check "doctor finds no problem" doctor
 equals "doctor finds both in order" \
-	"$(doctor | grep -c '^ok: multipathd: it runs beside pathd\|^ok: 59-pathd.rules\|^ok: plane: the kernel plane runs')" 3
+	"$(doctor | grep -c '^ok: multipathd: .*beside\|^ok: 59-pathd.rules\|^ok: plane: .*kernel')" 3
 before=$(table)
 start_traffic 600 || not_ok "traffic" "$(tail -1 "$work/fio.log")"
 multipathd reconfigure >/dev/null

@@ -34,7 +34,7 @@ ctl import --dry-run >"$work/import.log"
 equals "a dry run writes nothing" "$(ls /etc/pathd)" ""
 mkdir /etc/pathd/conf.d
 echo nonsense >/etc/pathd/conf.d/mine.conf
-refused "with a mistake in pathd's own files nothing is changed over" "would not start: .*mine.conf:1" 1 ctl import
+refused "with a mistake in pathd's own files nothing is changed over" "mine.conf:1" 1 ctl import
 check "iscsid and multipathd go on" eval 'runs iscsid && runs multipathd'
 rm /etc/pathd/conf.d/mine.conf
 check "import" ctl import

@@ -104,9 +104,9 @@ start_pathd - <<CONF
 transports = iscsi
 include = scsi_debug:*/*
 CONF
-says() { grep -q "is not made: ${disks[$1]##*/} is $2" "$work/pathd.log"; } # DISK HOW
-check "mounted: no map, and why" wait_until 20 says 0 "mounted at $work/mnt"
-check "so is the other one" wait_until 20 says 1 "part of a mounted btrfs"
+says() { has_event map-not-made "${disks[$1]##*/} .*$2"; } # DISK USER
+check "mounted: no map, and why" wait_until 20 says 0 "$work/mnt"
+check "so is the other one" wait_until 20 says 1 btrfs
 settle
 equals "mounted: no map" "$(dmsetup ls)" "No devices found"
 is_free() { ! udevadm info --query=property "$1" | grep -E 'SYSTEMD_READY=0|MULTIPATH_DEVICE_PATH=1'; } # DISK

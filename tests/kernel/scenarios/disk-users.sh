@@ -5,7 +5,6 @@
 kernel_memory=640
 . "$(dirname "$0")/../lib.sh" "$@"
 needs vgchange unshare
-says() { ctl status >"$work/status.log"; grep -q "$1" "$work/status.log"; } # PATTERN
 sessions() { kernel_sessions | wc -w; }
 session_at() { ctl session list --json | jq ".sessions[] | select(.portal == \"10.0.$1.2:3260\") | .id"; } # K
 reads() { dd if="$1" of=/dev/null bs=4k count=1 iflag=direct; } # DEVICE
@@ -30,12 +29,12 @@ settle
 check "the map is taken away" dmsetup remove --retry "$map"
 check "LVM gets a disk" vgchange -ay group --devices "/dev/$disk"
 start_pathd
-user="$disk is used by dm-[0-9]* .group-files., which .vgchange -an --devices /dev/$disk. ends"
-check "status names it, and the way out" wait_until 60 says "is not made: $user"
-refused "no detach" "$map stays: $user" 1 ctl unit detach "$iqn" 0 --within 2s
-refused "no logout" "session $(session_at 1) stays: $user" 1 ctl logout "$iqn"
+user="$disk.* dm-[0-9]+.*group-files.*vgchange -an --devices /dev/$disk"
+check "status names it, and the way out" wait_until 60 has_problem map-not-made "$user"
+fails_with "no detach" "disk-in-use:$map.*$user" ctl unit detach "$iqn" 0 --within 2s
+fails_with "no logout" "disk-in-use:session $(session_at 1).*$user" ctl logout "$iqn"
 equals "not of the other session either" "$(sessions)" 2
-refused "a logout of all leaves that session" "stays: $user" 1 ctl logout --all
+fails_with "a logout of all leaves that session" "disk-in-use:$user" ctl logout --all
 check "and ends the other" wait_until 30 eval '[ "$(disks_of)" = "$disk" ]'
 check "the volume has its disk" reads /dev/group/files
 check "log in again" ctl login "$iqn"
@@ -49,11 +48,11 @@ check "the map is made" wait_map 2 60 || exit
 settle
 vgchange -an group >/dev/null
 check "a volume on a disk of the map" dmsetup create volume --table "0 2048 linear /dev/$disk 0"
-refused "no logout, though the map has another path" "$disk is used by dm-[0-9]* .volume." 1 \
+fails_with "no logout, though the map has another path" "disk-in-use:$disk.* dm-[0-9]+.*volume" \
 	ctl logout --session "$(session_at 1)"
-check "status says that the unit has two users" wait_until 90 says "another user.*$disk is used by"
+check "status says that the unit has two users" wait_until 90 has_problem unit-shared "$disk"
 check "the volume ends" dmsetup remove --retry volume
-check "status has no problem" wait_until 30 says "^pathd .*  ok"
+check "status has no problem" wait_until 30 ctl status --check
 
 # ---- a map of before, to which no path leads ----
 
@@ -64,7 +63,7 @@ kill_pathd
 fault refuse on 1
 fault refuse on 2
 start_pathd 7<&-
-refused "who has it open keeps its sessions" "is used by dm-[0-9]* .$map." 1 ctl logout "$iqn"
+fails_with "who has it open keeps its sessions" "disk-in-use:dm-[0-9]+.*$map" ctl logout "$iqn"
 queues() { dmsetup table "$map" | grep -q queue_if_no_path; }
 check "it queues" queues
 reads "/dev/mapper/$map" >/dev/null 2>&1 &
@@ -78,7 +77,7 @@ equals "and restores it" "$(multipathd restorequeueing map "$map")" ok
 check "it queues again" wait_until 30 queues
 fault refuse off 1
 fault refuse off 2
-check "and has it again" wait_until 120 says "^pathd .*  ok"
+check "and has it again" wait_until 120 ctl status --check
 exec 7<&-
 
 # ---- a mount that only the kernel knows of ----
@@ -88,16 +87,16 @@ check "the map is removed" ctl map remove "$map"
 mkdir "$work/raw"
 load_modules loop
 loop=$(losetup --find --show "/dev/$disk")
-refused "no logout below a loop device" "$disk is used by ${loop##*/}" 1 ctl logout "$iqn"
+fails_with "no logout below a loop device" "disk-in-use:$disk.*${loop##*/}" ctl logout "$iqn"
 check "which ends" losetup --detach "$loop"
 settle
 spawn container.log unshare --mount sh -c 'mount "$1" "$2" && touch "$3" && exec sleep 900' - "/dev/$disk" "$work/raw" "$work/mounted"
 container=$spawned
 check "a container mounts a disk" wait_until 30 test -e "$work/mounted"
-refused "no logout" "$disk is held by a program, or mounted in another mount namespace" 1 ctl logout "$iqn"
-refused "no detach" "$disk is held by a program" 1 ctl unit detach "$iqn" 0 --within 2s
+fails_with "no logout" "disk-in-use:$disk.*mount namespace" ctl logout "$iqn"
+fails_with "no detach" "disk-in-use:$disk" ctl unit detach "$iqn" 0 --within 2s
 check "a map is asked for" ctl rescan "$iqn"
-check "status says why there is none" wait_until 60 says "is not made: $disk is held by a program"
+check "status says why there is none" wait_until 60 has_problem map-not-made "$disk"
 check "it has its disk" reads "/dev/$disk"
 check "by force it is detached" ctl unit detach "$iqn" 0 --force --within 120s
 equals "and has lost it" "$(disks_of)" ""
@@ -124,7 +123,7 @@ check "the unit is back" come_back || exit
 check "mounted" mount "/dev/mapper/$map" "$work/raw"
 restart_without_paths
 equals "programs see its sessions" "$("$scenario_build/tools/iscsiadm" -m session | wc -l)" 2
-refused "it is not called absent" "was there before the daemon's start" 1 ctl map remove "$map"
+fails_with "it is not called absent" "busy:$map" ctl map remove "$map"
 check "a forced logout" ctl logout "$iqn" --force
 umount "$work/raw" &
 check "who had it does not wait in it, and it ends" wait_until 30 has_no_map || exit

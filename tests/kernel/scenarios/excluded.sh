@@ -33,7 +33,7 @@ check "and systemd may have it" eval '! is_kept "$disk" && ! is_kept "${disk}1"'
 check "the disk of the other unit is kept" is_kept "$(disk_at 0)"
 check "detach" ctl unit detach "$iqn" 1 --within 120s
 equals "no mark of it is left" "$(ls /run/pathd/claimed | grep -c except)" 0
-refused "attach says what it could do" "is attached, but gets no map: not claimed" 1 ctl unit attach "$iqn" 1 --within 120s
+fails_with "attach says what it could do" 'invalid:LUN 1' ctl unit attach "$iqn" 1 --within 120s
 check "it is back" wait_until 30 is_named || exit
 
 mkdir "$work/plain"
@@ -47,7 +47,7 @@ ctl reload >/dev/null
 check "after a restart beside it the other is released, too" wait_until 60 eval '! is_kept "$(disk_at 0)"'
 : >"$work/pathd.conf"
 ctl reload >/dev/null
-check "excluded no more, it gets no map" wait_until 60 eval 'ctl status | grep "is not made: ${disk}1 is mounted"'
+check "excluded no more, it gets no map" wait_until 60 has_problem map-not-made "${disk}1"
 settle
 check "and is not taken from systemd" eval '! is_kept "${disk}1"'
 check "unmounted" umount "$work/plain"

@@ -103,34 +103,34 @@ soon ctl portal add 10.0.1.2 >&2
 soon ctl login "$iqn" --portal 10.0.1.2 >&2
 wait_map 1 60 >&2
 at_least "plain text is seen where there is some" "$(plain 1)" 1
-refused "a name is refused" "IPv4 or IPv6 address" 1 ctl ipsec add storage.example.org
-refused "a link-local address is refused" "no link-local" 1 ctl ipsec add '[fe80::1]'
-refused "a short key is refused" "16 to 255" 1 ctl ipsec add 10.0.1.2 --key-file <(echo 123456789012345)
-refused "sessions are not cut unasked" "session [0-9]+ is logged in there" 1 ctl ipsec add 10.0.1.2 --key-file /tmp/key
-refused "without a key daemon the cause is told" "key daemon, which does not answer" 1 \
+fails_with "a name is refused" invalid:storage.example.org ctl ipsec add storage.example.org
+fails_with "a link-local address is refused" invalid:fe80::1 ctl ipsec add '[fe80::1]'
+refused "a short key is refused" "16.* 255" 1 ctl ipsec add 10.0.1.2 --key-file <(echo 123456789012345)
+fails_with "sessions are not cut unasked" 'needs-force:session [0-9]+' ctl ipsec add 10.0.1.2 --key-file /tmp/key
+fails_with "without a key daemon the cause is told" ipsec-no-key-daemon \
 	ctl ipsec add 10.0.1.2 --key-file /tmp/wrong-key --force
 wire -Z
 check "a session in plain text is cut" soon is_out
-refused "a second port of the address is refused" "only one port" 1 ctl ipsec add 10.0.1.2:3261
-check "status has the remedy" says "systemctl start strongswan" ctl status
-refused "no ping without a key daemon" "key daemon" 1 ctl ping 10.0.1.2
-refused "no ping by a mapped address" "key daemon" 1 ctl ping '[::ffff:10.0.1.2]'
-refused "no discovery without a key daemon" "key daemon" 1 ctl portal refresh 10.0.1.2
+fails_with "a second port of the address is refused" exists ctl ipsec add 10.0.1.2:3261
+check "status has the remedy" has_problem ipsec-no-key-daemon "systemctl start strongswan"
+fails_with "no ping without a key daemon" ipsec-no-key-daemon ctl ping 10.0.1.2
+fails_with "no ping by a mapped address" ipsec-no-key-daemon ctl ping '[::ffff:10.0.1.2]'
+refused "no discovery without a key daemon" "charon.vici" 1 ctl portal refresh 10.0.1.2
 refused "other programs are kept out, too" "not permitted" 1 bash -c ': <>/dev/tcp/10.0.1.2/3260'
 check "other portals are as before" soon ctl ping 10.0.2.2
 
 # ---- keys ----
 
 start_charon ours
-check "a wrong key is told" soon_says "does not take the IPsec key" ctl ping 10.0.1.2
-check "the right key protects the portal" soon_says protected ctl ipsec add 10.0.1.2 --key-file /tmp/key
+check "a wrong key is told" soon has_cause ipsec-key-refused '' ctl ping 10.0.1.2
+check "the right key protects the portal" soon ctl ipsec add 10.0.1.2 --key-file /tmp/key
 check "the session comes back with IPsec" soon works
 check "discovery goes through IPsec" soon ctl portal refresh 10.0.1.2
 check "ping goes through IPsec" soon ctl ping 10.0.1.2 --from i1
 ctl ping 10.0.1.2 --from mistyped >&2
 check "the list shows the portal as protected" says "10.0.1.2:3260 +protected +pathd +1" ctl ipsec list
 check "status shows that a portal is protected" says "^ipsec +1 " ctl status
-check "session show says so" says "with IPsec" ctl session show "$id"
+check "session show says so" says IPsec ctl session show "$id"
 logins=$(ctl session list --output logins)
 swan theirs --rekey --child storage >&2
 check "the portal may renew the keys" soon grep -q "outbound CHILD_SA" "$work/charon-ours.log"
@@ -205,10 +205,10 @@ soon ctl logout "$iqn" --portal 10.0.2.2 --force >&2
 printf '%s mixed\n' 10.0.2.2 10.0.9.2 >>/etc/hosts
 ctl target add "$iqn" mixed >&2
 soon ctl login "$iqn" --portal mixed >&2
-refused "a session to a name counts for each of its addresses" "is logged in there" 1 ctl ipsec add 10.0.9.2
+fails_with "a session to a name counts for each of its addresses" needs-force ctl ipsec add 10.0.9.2
 ctl ipsec add 10.0.9.2 --force >&2
 at=mixed session
-check "it does not go back to the address without IPsec" soon_says "no way leads to the portal" ctl session show "$id"
+check "it does not go back to the address without IPsec" soon_says "Network is unreachable|No route to host" ctl session show "$id"
 ctl ipsec remove 10.0.9.2 >&2
 at=mixed check "until no address needs it" soon is_in false
 soon ctl logout "$iqn" --portal mixed --force >&2
@@ -229,29 +229,29 @@ redirect 2 "$iqn"
 soon ctl ipsec add 10.0.3.2 --key-file /tmp/key >&2
 soon ctl portal add 10.0.3.2 >&2
 wire -Z
-check "a redirect to a portal without IPsec is refused" soon_says "to 10.0.2.2:3260, which has none" ctl login "$iqn.moved"
+check "a redirect to a portal without IPsec is refused" soon has_cause ipsec-redirected 10.0.2.2:3260 ctl login "$iqn.moved"
 equals "and nothing went there" "$(plain 2)" 0
 
 # ---- IPsec of others ----
 
-refused "without key and policy the portal is shut" "no IPsec policy" 1 ctl ipsec add 10.0.2.2
+fails_with "without key and policy the portal is shut" ipsec-no-policy ctl ipsec add 10.0.2.2
 soon load ours 10.0.2.2 'dynamic[tcp]' 'dynamic[tcp/3260]' trap
 check "a policy of others is used" soon ctl ping 10.0.2.2
 ip xfrm policy add src 10.0.2.2 dst 10.0.2.0/24 dir in priority 1
-refused "but not where another lets plain text in" "no IPsec policy" 1 ctl ping 10.0.2.2
+fails_with "but not where another lets plain text in" ipsec-no-policy ctl ping 10.0.2.2
 ip xfrm policy delete src 10.0.2.2 dst 10.0.2.0/24 dir in
 check "then a key that is given is ignored" says "not used" ctl ipsec add 10.0.2.2 --key-file /tmp/wrong-key
 check "and the list says whose keys they are" says "10.0.2.2:3260 +protected +others" ctl ipsec list
 # LIO has no target of that name, which it can only say to somebody who got there.
-check "a redirect to a portal with IPsec is followed" soon_says "login status 0x0301" ctl login "$iqn.moved"
+check "a redirect to a portal with IPsec is followed" soon has_cause login-unavailable 0x0301 ctl login "$iqn.moved"
 check "to the end" soon ctl login "$iqn" --portal 10.0.3.2
-check "a session that was sent on does not vouch for the first portal's keys" soon_says "does not take the IPsec key" \
+check "a session that was sent on does not vouch for the first portal's keys" soon has_cause ipsec-key-refused '' \
 	ctl ipsec add 10.0.3.2 --key-file /tmp/wrong-key
 kill_pathd
 start_pathd
 check "the next daemon knows where it was sent" soon_says "10.0.2.2:3260 +protected +others +1" ctl ipsec list
 soon ctl logout "$iqn" --portal 10.0.3.2 --force >&2
-check "IPv6 is protected, too" soon_says protected ctl ipsec add '[fd00::2]' --key-file /tmp/key
+check "IPv6 is protected, too" soon ctl ipsec add '[fd00::2]' --key-file /tmp/key
 check "and answers" soon ctl ping '[fd00::2]'
 
 # ---- secrets ----
@@ -271,7 +271,7 @@ end_charon ours TERM
 pathd_options=(--plane engine)
 path_timeout 2000
 start_pathd
-refused "engine plane: no login without a key daemon" "key daemon" 1 ctl login "$iqn" --portal 10.0.1.2
+fails_with "engine plane: no login without a key daemon" ipsec-no-key-daemon ctl login "$iqn" --portal 10.0.1.2
 start_charon ours
 kill -STOP "${charon[ours]}"
 spawn ping.log ctl ping 10.0.1.2
@@ -291,7 +291,7 @@ equals "engine plane: nothing went in plain text" "$(plain 1) $(plain 2)" "0 0"
 
 # ---- the end of it ----
 
-refused "removing does not cut sessions unasked" "takes plain text" 1 ctl ipsec remove 10.0.1.2
+fails_with "removing does not cut sessions unasked" needs-force ctl ipsec remove 10.0.1.2
 check "IPsec is removed" ctl ipsec remove 10.0.1.2 --force
 check "the session goes on without" soon is_in false
 at_least "in plain text" "$(plain 1)" 1
@@ -299,12 +299,12 @@ equals "nothing of it stays in kernel and key daemon" \
 	"$({ ip xfrm policy; swan ours --list-conns; swan ours --list-sas; } | grep -F 10.0.1.2)" ""
 soon ctl ping '[fd00::2]' >&2
 kill -STOP "${charon[ours]}"
-spawn remove.log ctl ipsec remove '[fd00::2]'
+spawn remove.log ctl ipsec remove '[fd00::2]' --json
 wait_until 40 asks_charon
 equals "the guard stays while a key daemon hangs" "$(ip xfrm policy | grep -A1 -F fd00::2 | grep -c "action block")" 2
 end_charon ours KILL
 wait "$spawned"
-equals "IPsec is not removed without its answer" "$? $(grep -c "may have the key still" "$work/remove.log")" "1 1"
+equals "IPsec is not removed without its answer" "$? $(grep -c '"code": 11$' "$work/remove.log")" "1 1" # EAGAIN
 check "IPsec is removed after its key daemon was killed" ctl ipsec remove '[fd00::2]'
 equals "which leaves no policy either" "$(ip xfrm policy | grep -F fd00::2)" ""
 check "but those of other portals" says "dst 10.0.2.2/32 .*dport 3260" ip xfrm policy

@@ -26,8 +26,7 @@ equals "nobody was asked" "$(generation one)" 0x00000000
 check "the second target" ctl login "$iqn-b" --persistent
 check "it has the same unit, and joins" wait_until 30 has_active "$map" 2
 check "the target of the clone" ctl login "$iqn-c" --persistent
-check "it does not join, and the status says why" wait_until 30 eval \
-	'ctl status | grep -q "not joined with map $map: a reservation key .* not seen"'
+check "it does not join, and the status says why" wait_until 30 has_problem unit-left-out "$map.*reservation key.*same-storage"
 equals "two paths" "$(path_states "$map")" "A A"
 equals "no key is left on the unit" "$(keys one)" 0
 equals "nor on the clone" "$(keys clone)" 0

@@ -82,7 +82,7 @@ lio_chap 1 host-user initiator-secret
 lio_chap 2 host-user initiator-secret target-user target-secret-1
 login() { ctl login "$iqn" "$@"; }
 refused "CHAP: without a secret" "during login|authentication" 1 login --portal 10.0.1.2
-refused "CHAP: with the wrong one" "0x0201|authentication" 1 \
+fails_with "CHAP: with the wrong one" login-unauthenticated \
 	login --portal 10.0.1.2 --user host-user --secret-file "$work/wrong"
 equals "CHAP: no session is left of that" "$(kernel_sessions)" ""
 check "CHAP: with the right one" \

@@ -29,13 +29,12 @@ check "mounted as it is" mount "/dev/$disk" "$work/raw"
 start_pathd
 ctl portal add 10.0.2.2 >/dev/null
 check "pathd logs in beside it" ctl login "$iqn" --portal 10.0.2.2
-says() { ctl status >"$work/status.log"; grep -q "$1" "$work/status.log"; } # PATTERN
-check "status says who has the unit" wait_until 20 says "is not made: $disk is mounted at $work/raw"
+check "status says who has the unit" wait_until 20 has_problem map-not-made "$disk.*$work/raw"
 equals "and there is no map" "$(in_kernel)" 0
 check "the mounted file system is left alone" eval 'echo word >"$work/raw/word" && sync -f "$work/raw/word"'
 check "unmounted" umount "$work/raw"
 check "now the map is made by itself" wait_map 1 30
-check "and status has no problem" wait_until 10 says "^pathd .*  ok"
+check "and status has no problem" wait_until 10 ctl status --check
 
 # ---- what comes beside a map ----
 
@@ -48,9 +47,9 @@ settle
 disk=$(disks_of 1)
 check "it is kept from others at once" is_kept "$disk"
 check "mounted by hand all the same" mount "/dev/$disk" "$work/raw"
-check "status says that the unit has two users" wait_until 90 says "another user.*$disk is mounted at $work/raw"
+check "status says that the unit has two users" wait_until 90 has_problem unit-shared "$disk.*$work/raw"
 check "unmounted" umount "$work/raw"
-check "and status has no problem" wait_until 30 says "^pathd .*  ok"
+check "and status has no problem" wait_until 30 ctl status --check
 exec 7<"/dev/mapper/$map"
 check "a forced logout while somebody has the map open" ctl logout "$iqn" --force
 exec 7<&-
@@ -71,7 +70,7 @@ dmsetup message "$map" 0 fail_if_no_path # as multipathd does when it ends
 check "somebody ends that: it queues again" wait_until 60 queues
 mkdir -p /run/systemd/units
 ln -s none /run/systemd/units/invocation:open-iscsi.service
-check "a service that would unmount everything is told" wait_until 60 says "neighbours: open-iscsi.service is started"
+check "a service that would unmount everything is told" wait_until 60 has_problem neighbour open-iscsi.service
 rm /run/systemd/units/invocation:open-iscsi.service
 
 # ---- a logout while somebody looks ----

@@ -48,7 +48,7 @@ check "the other node joins" wait_until 60 has_registrations b 2
 exits "41: fenced" 0 on b pr fence 1 "$map"
 check "41: it knows" wait_until 30 is_state fenced
 nap 2
-equals "41: once" "$(grep -c "reservation $map: .* -> fenced" "$work/pathd.log")" 1
+equals "41: once" "$(event_count node-fenced "\"object\":\"$map\"")" 1
 refused "41: nothing is written" "" 1 write
 end_node b
 

@@ -41,7 +41,7 @@ status_of() { awk -v what="$1:" '$1 == what { print $2; exit }' "/proc/$(systemc
 log_says() { journalctl -b -u pathd -o cat --no-pager | grep -E "$1"; }
 lacks_nothing() {
 	check "its log is there" log_says 'pathd .* is ready'
-	equals "it lacked no right" "$(log_says 'not permitted|ermission denied|cannot keep pathd in memory')" ""
+	equals "it lacked no right" "$(log_says 'Operation not permitted|Permission denied|Cannot allocate memory|Resource temporarily unavailable')" "" # strerror(3)
 }
 writes() { dd if=/dev/urandom of="/dev/mapper/$map" bs=64k count=4 oflag=direct status=none; }
 has_key() { ctl pr status | grep -q aabbccccbbaa0001; }
@@ -134,7 +134,7 @@ volumes() {
 	check "the daemon does not wait for it" systemctl restart pathd
 	refused "a service does not start without it" "dependency job" 1 systemctl start database
 	check "the journal says what is missing" wait_until 60 eval \
-		'journalctl -b -t pathctl -o cat --no-pager | grep -q "map $map is missing"'
+		'journalctl -b -t pathctl -o cat --no-pager | grep -qw "$map"'
 	drop_in pathd-volumes.service pathd-volumes.service
 	systemctl daemon-reload
 	systemctl stop srv-data.mount "dev-mapper-$map.device"

@@ -23,7 +23,6 @@ check "log in" log_in 1
 check "a map with two paths" wait_map 2 30 || exit
 read_block() { timeout 100 dd if="/dev/mapper/$map" of=/dev/null bs=4k count=1 iflag=direct; }
 in_use() { ctl path list --json | jq -r '.paths[] | select(.in_use) | .portal | split(":")[0]'; }
-event_says() { ctl events --past --after 0 | grep -E -- "$1"; } # PATTERN
 check "a read" read_block
 
 first=$(in_use)
@@ -35,7 +34,7 @@ for read in 1 2 3 4 5 6 7 8 9 10; do
 done
 echo "# after $(($(uptime_ms) - begun)) ms"
 check "the other path is used" eval '[ "$(in_use)" != "$first" ]'
-check "an event says why" wait_until 30 event_says "command window stayed closed"
+check "an event says why" wait_until 30 has_event session-lost "command window"
 check "the window opens" scripted portal "$first" window 8
 check "both paths are back" wait_until 90 has_active "$map" 2
 ctl events --past --after 0 >&2

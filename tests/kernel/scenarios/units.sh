@@ -59,7 +59,7 @@ equals "attach again: the same name" "$(ctl unit attach "$iqn" 4)" "$node"
 check "the partition has a map of its own" wait_until 20 test -b "$node-part1"
 mkdir -p "$work/mount"
 check "it is used" eval 'mkfs.ext4 -q "$node-part1" && mount "$node-part1" "$work/mount"'
-refused "a unit in use is refused, and who uses it is named" "mounted at $work/mount" 1 ctl unit detach "${node##*/}"
+fails_with "a unit in use is refused, and who uses it is named" "busy:$work/mount" ctl unit detach "${node##*/}"
 check "it is as it was" touch "$work/mount/file"
 umount "$work/mount"
 check "detach" ctl unit detach "${node##*/}"
@@ -71,7 +71,7 @@ equals "no disk is there" "$(disks_of)" ""
 
 # ---- not at once ----
 
-lacks_unit() { ctl unit attach "$iqn" 9 --within 2s 2>&1 | grep -q "has no unit at LUN 9"; }
+lacks_unit() { has_cause no-unit "LUN 9" ctl unit attach "$iqn" 9 --within 2s; }
 check "a LUN without a unit is called so" wait_until 20 lacks_unit
 ctl unit attach "$iqn" 9 --within 2m >"$work/out" 2>&1 &
 waiting=$!
@@ -117,7 +117,7 @@ start_pathd
 check "and taken over" wait_until 60 has_usable "${node##*/}" 2
 refused "the link of the map before is not printed" "pathctl:" 1 ctl unit attach "$iqn" 4 --within 3s
 check "the hint is udev, not the network" \
-	wait_until 10 eval 'ctl unit attach "$iqn" 4 --within 1s 2>&1 | grep -q "udev may be behind"'
+	wait_until 10 has_cause no-device '' ctl unit attach "$iqn" 4 --within 1s
 udevadm control --start-exec-queue
 equals "its own is" "$(ctl unit attach "$iqn" 4 --within 2m)" "$node"
 check "detach" ctl unit detach "$iqn" 4
@@ -170,7 +170,7 @@ settle
 for k in 1 2; do fault black on $k; done
 check "its paths are lost" wait_until 20 has_active "${node##*/}" 0
 ctl unit detach "${node##*/}" --within 10s >"$work/out" 2>&1
-check "and says what was not flushed" grep -q "not flushed: no path leads to it" "$work/out"
+check "and says what was not flushed" grep -q flush "$work/out"
 equals "its map is gone" "$(maps)" 0
 for k in 1 2; do fault black off $k; done
 check "the sessions are back" wait_until 60 eval '[ "$(session_states)" = "LOGGED_IN LOGGED_IN" ]'

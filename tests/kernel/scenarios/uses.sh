@@ -79,9 +79,9 @@ equals "verified files through all of that" "$?" 0
 
 # ---- removal while it is open ----
 
-refused "remove a map that is in use" "use|open|client" 1 ctl map remove renamed
+fails_with "remove a map that is in use" busy ctl map remove renamed
 check "it is still there" has_active renamed 2
-refused "log out below it" "use|open|client|last" 1 ctl logout "$iqn"
+fails_with "log out below it" last-session ctl logout "$iqn"
 check "files are there" eval 'echo lives >/mnt/files/word && sync -f /mnt/files/word && grep -q lives /mnt/files/word'
 check "umount" umount /mnt/files
 check "the file system is whole" fsck.ext4 -fn /dev/group/files
@@ -107,7 +107,7 @@ check "its partition becomes a map by itself" wait_until 15 test -b "$partition"
 equals "of its size" "$(blockdev --getsz "$partition")" 32768
 check "and carries data" dd if=/dev/zero of="$partition" bs=64k count=16 oflag=direct
 exec {held}<"$partition"
-refused "the map below an open partition cannot be removed" "use|open|client" 1 ctl map remove "$other"
+fails_with "the map below an open partition cannot be removed" busy ctl map remove "$other"
 check "the partition is still there" blockdev --getsz "$partition"
 exec {held}<&-
 settle
