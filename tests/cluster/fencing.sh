@@ -13,7 +13,7 @@ start_cluster
 for turn in "a 1 b" "b 2 a"; do
 	read -r writer area reader <<<"$turn"
 	written=$(on "$writer" stamps write one "$area" 40)
-	equals "$reader finds what $writer wrote" "$(on "$reader" stamps read one "$area")" "$written"
+	same_stamps "$reader finds what $writer wrote" "$(on "$reader" stamps read one "$area")" "$written"
 done
 
 # ---- a fence under load ----
@@ -28,9 +28,9 @@ equals "all writes of a fail" $? 1
 at_most "at once, not when they time out (s)" $((SECONDS - began)) 25
 written=${written##*$'\n'} # after what each writer met
 check "what was acknowledged is there, and at most one more of each writer" \
-	are_next "$written" "$medium"
+	are_next "$written" "$medium" || report_wrong_stamps "$written" "$medium"
 sleep 2
-equals "none lands after the fence" "$(on b stamps read one 1)" "$medium"
+same_stamps "none lands after the fence" "$(on b stamps read one 1)" "$medium"
 held_by "a has no key" b:2
 check "a knows" all_are a fenced 0
 exits "a cannot join" 3 a pr join --all
@@ -45,7 +45,7 @@ check "c boots" hear c
 check "c, of another cluster, logs in" on c start_node c 3 112233445566
 check "it is refused" all_are c foreign 0
 exits "pr status says so" 6 c pr status
-exits "it cannot write" 1 c stamps write one 3 40
+fatal_on_success exits "it cannot write" 1 c stamps write one 3 40
 on c end_pathd
 check "c, with the node id of a, logs in" on c start_node c 1
 check "it is refused, too" all_are c twin 0
@@ -67,7 +67,7 @@ start_guest a 11 node
 check "a boots again" hear a
 check "it logs in" on a start_node a 1
 check "it does not join by itself" all_are a left 0
-exits "nor does it write" 1 a stamps write one 1 40
+fatal_on_success exits "nor does it write" 1 a stamps write one 1 40
 held_by "the others have their keys" b:2 c:2
 exits "pr join brings it back" 0 a pr join --all
 check "on all paths" all_are a joined 2

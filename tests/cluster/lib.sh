@@ -94,7 +94,7 @@ end_guests() {
 		ask "$name" exit $status
 	done
 	for name in "${!guest_pid[@]}"; do
-		grep '^not ok ' <&"${guest_out[$name]}" && scenario_failed=yes
+		grep -E '^(not ok|fatal:) ' <&"${guest_out[$name]}" && scenario_failed=yes
 		wait "${guest_pid[$name]}"
 		forget_guest "$name"
 	done
@@ -123,6 +123,7 @@ exits() { # NAME STATUS GUEST COMMAND…
 	shift 2
 	output=$(on "$@")
 	status=$?
+	checked_status=$status
 	if [ $status = "$wanted" ]; then
 		ok "$name"
 	else

@@ -2,10 +2,20 @@
 # What the engine's tests share; after targets.sh.
 
 export TSAN_OPTIONS="suppressions=$PWD/tests/engine/tsan.supp ${TSAN_OPTIONS:-}"
+# shellcheck source=tests/lib/fatal.sh
+. tests/lib/fatal.sh
 failures=0
 fail() {
 	echo "not ok $*"
 	failures=$((failures + 1))
+	fatal_if_logged "$wrong_data_pattern|$crash_pattern" "$work"/{check,fio,engine}.log
+	report_engine_crash
+}
+
+report_engine_crash() {
+	[ -n "${engine_pid:-}" ] && ! kill -0 "$engine_pid" 2>/dev/null || return 0
+	wait "$engine_pid" 2>/dev/null
+	! is_crash_status $? || fatal "the engine crashed"
 }
 
 ok() {
@@ -47,6 +57,7 @@ start_engine() { # ARGUMENT…
 	engine_uri="nbd+unix:///?socket=$engine_socket"
 	if ! wait_until ${engine_patience:-5} grep -q ^ready "$work/engine.log"; then
 		echo "engine-serve: $(tail -3 "$work/engine.log")" >&2
+		fail "the engine starts"
 		return 1
 	fi
 }
@@ -101,6 +112,7 @@ check_program() {
 	sed -nE 's/^(ok|not ok) [0-9]+ - (.*)/\1 \2/p' "$work/check.log"
 	if [ $status -ne 0 ]; then
 		fail "exit status $status: $(grep -m1 -E 'ERROR|WARNING|runtime|assert|^#' "$work/check.log")"
+		! is_crash_status $status || fatal "$name crashed"
 		tail -40 "$work/check.log" >&2
 	fi
 }

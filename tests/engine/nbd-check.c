@@ -57,7 +57,7 @@ static void expect_data(struct nbd_handle *nbd, uint64_t offset, const uint8_t *
 	uint8_t *bytes = malloc(length);
 
 	assert_return_code(nbd_pread(nbd, bytes, length, offset, 0), nbd_get_errno());
-	assert_int_equal(memcmp(bytes, expected, length), 0);
+	assert_memory_equal(bytes, expected, length);
 	free(bytes);
 }
 

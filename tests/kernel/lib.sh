@@ -33,6 +33,7 @@ scenario_end() {
 		[ -z "${scenario_failed:-}" ] || ctl events --past >"$work/events.log"
 		end_pathd
 	fi
+	[ -z "${scenario_failed:-}" ] || report_wrong_data
 	exit $status
 }
 

@@ -7,8 +7,8 @@ not_ok() { # NAME WHY
 	echo "not ok $1: $2"
 	scenario_failed=yes
 }
-# fatal WHAT: after a "not ok" that means wrong data or a crash; tests/run does not retry the script
-fatal() { echo "fatal: $*"; }
+# shellcheck source=tests/lib/fatal.sh
+. "$(dirname "${BASH_SOURCE[0]}")/fatal.sh"
 # intact CHECK...: runs a check such as "equals ..." whose failure means wrong data
 intact() {
 	local earlier=${scenario_failed:-}
@@ -18,6 +18,13 @@ intact() {
 	fatal "wrong data: $2"
 	return 1
 }
+# fatal_on_success CHECK...: runs a check such as "refused ..." of a write or flush that must fail.
+# Only exit status 0, which the check stores in $checked_status, is fatal; a timeout is not.
+fatal_on_success() {
+	local checked_status=''
+	"$@"
+	[ "$checked_status" != 0 ] || fatal "I/O that must fail was acknowledged: $2"
+}
 # check NAME COMMAND…: the command succeeds; its output is the reason when not
 check() {
 	local name=$1
@@ -26,6 +33,7 @@ check() {
 		ok "$name"
 	else
 		not_ok "$name" "$(tr '\n' ' ' <"$work/check.out" | cut -c1-300)"
+		report_wrong_data "$work/check.out"
 		return 1
 	fi
 }
@@ -35,6 +43,7 @@ refused() {
 	shift 3
 	output=$("$@" 2>&1)
 	status=$?
+	checked_status=$status
 	if [ $status -ne "$wanted" ]; then
 		not_ok "$name" "exit status $status instead of $wanted: $(echo "$output" | head -2 | tr '\n' ' ')"
 	elif ! echo "$output" | grep -qE -- "$pattern"; then

@@ -42,13 +42,9 @@ kill_pathd() { # -9
 	pathd_pid=''
 }
 report_crash() { # EXIT-STATUS
-	[ "$1" -gt 128 ] || return 0
-	case $(kill -l "$1") in
-	ABRT | BUS | FPE | ILL | SEGV | SYS | TRAP)
-		not_ok "pathd does not crash" "SIG$(kill -l "$1"): $(tail -1 "$work/${pathd_log:-pathd.log}")"
-		fatal "pathd crashed"
-		;;
-	esac
+	is_crash_status "$1" || return 0
+	not_ok "pathd does not crash" "SIG$(kill -l "$1"): $(tail -1 "$work/${pathd_log:-pathd.log}")"
+	fatal "pathd crashed"
 }
 
 # stop_traffic NAME: as end_traffic, now
@@ -69,6 +65,7 @@ end_traffic() {
 		ok "$1"
 	else
 		not_ok "$1" "fio exit status $status, ${errors:-?} errors in ${ios:-?} I/Os: $(grep -hm1 -E 'verify|error|err=' "$work/fio.log" "$work/fio.json")"
+		report_wrong_data "$work/fio.log"
 		return 1
 	fi
 }

@@ -50,7 +50,7 @@ check "its socket is gone" test ! -e "$socket"
 ctl rescan "$target" >/dev/null
 equals "a scan brings nothing back" "$(count)" 0
 equals "attach again: the same map" "$(ctl unit attach "$target" 300)" "$socket"
-check "with its data" eval 'io "read -P 7 0 64k" "$socket" | grep -qv -i "error\|fail"'
+check "with its data" eval 'io "read -P 7 0 64k" "$socket" | tee -a "$work/io.log" | grep -qv -i "error\|fail"'
 kill_pathd
 start_pathd
 check "it is wanted after a crash, too" wait_until 30 io "read -P 7 0 64k" "$socket"

@@ -13,7 +13,7 @@ check "a policy" ctl policy set "$map" least-blocks
 check "an alias" ctl map alias "$map" keep
 isids=$(ctl session list --json | jq -r '[.sessions[] | .isid] | sort | join(" ")')
 head -c 16M /dev/urandom >"$work/random"
-check "data before" nbdcopy --flush "$work/random" "$(uri "$map")"
+check "data before" nbdcopy --flush "$work/random" "$(uri "$map")" || exit 1
 for round in 1 2 3; do
 	fio --name=t --ioengine=nbd --uri="$(uri "$map")" --rw=randrw --bs=4k --offset=32M --size=32M --iodepth=32 --time_based \
 		--runtime=10 --output="$work/killed.out" >/dev/null 2>&1 &
@@ -28,8 +28,8 @@ for round in 1 2 3; do
 	equals "kill $round: policy kept" "$(map_field "$map" policy)" least-blocks
 	equals "kill $round: alias kept" "$(map_field "$map" alias)" keep
 	equals "kill $round: the same ISIDs" "$(ctl session list --json | jq -r '[.sessions[] | .isid] | sort | join(" ")')" "$isids"
-	check "kill $round: a client that reconnects" nbdcopy "$(uri "$map")" "$work/copy"
-	check "kill $round: finds its data" cmp -n $((16 << 20)) "$work/random" "$work/copy"
+	check "kill $round: a client that reconnects" nbdcopy "$(uri "$map")" "$work/copy" &&
+		intact check "kill $round: finds its data" cmp -n $((16 << 20)) "$work/random" "$work/copy"
 done
 check "logout keeps the record" ctl logout "$iqn"
 equals "the record is there" "$(ctl persistent list --json | jq '.records | length > 0')" true

@@ -18,11 +18,11 @@ for map in $(maps); do
 	equals "size, $block-byte blocks" "$(nbdinfo --size "$uri")" 67108864
 	equals "smallest request, $block-byte blocks" \
 		"$(nbdinfo --json "$uri" | jq -r '.exports[0].block_size_minimum')" "$block"
-	check "nbdcopy writes, $block-byte blocks" nbdcopy --flush "$work/random" "$uri"
+	check "nbdcopy writes, $block-byte blocks" nbdcopy --flush "$work/random" "$uri" || continue
 	check "qemu-img compares equal, $block-byte blocks" qemu-img compare -f raw -F raw "$work/random" "$uri"
-	check "nbdcopy reads, $block-byte blocks" nbdcopy "$uri" "$work/copy"
-	check "what was read is what was written, $block-byte blocks" cmp -n $((48 << 20)) "$work/random" "$work/copy"
-	check "the target's file has it, $block-byte blocks" cmp -n $((48 << 20)) "$work/random" "$work/disk$block.img"
+	check "nbdcopy reads, $block-byte blocks" nbdcopy "$uri" "$work/copy" &&
+		intact check "what was read is what was written, $block-byte blocks" cmp -n $((48 << 20)) "$work/random" "$work/copy"
+	intact check "the target's file has it, $block-byte blocks" cmp -n $((48 << 20)) "$work/random" "$work/disk$block.img"
 	check "qemu-img info, $block-byte blocks" qemu-img info "$uri"
 	check "write zeroes, $block-byte blocks" qemu-io -f raw -c "write -z 1M 4M" -c "read -P 0 1M 4M" "$uri"
 	check "discard, $block-byte blocks" qemu-io -f raw -c "discard 8M 1M" -c flush "$uri"
@@ -37,7 +37,7 @@ for map in $(maps); do
 done
 map=$(maps | head -1)
 fio --name=one --ioengine=nbd --uri="$(uri "$map")" --rw=randwrite --bs=4k --offset=0 --size=16M --iodepth=16 --verify=crc32c \
-	--do_verify=1 --verify_fatal=1 --output="$work/one.out" --aux-path="$work" >/dev/null 2>&1 &
+	--do_verify=1 --verify_fatal=1 --output="$work/one.out" --aux-path="$work" >"$work/fio.log" 2>&1 &
 first=$!
 check "a second client at once" fio --name=two --ioengine=nbd --uri="$(uri "$map")" --rw=randwrite --bs=4k --offset=32M --size=16M \
 	--iodepth=16 --verify=crc32c --do_verify=1 --verify_fatal=1 --output="$work/two.out" --aux-path="$work"

@@ -86,11 +86,11 @@ many() { # COMMAND: 16 at once, at 1 MiB; what qemu-io says
 back() { scripted portal "$moving" identity unit-a && scripted reset "$moving" && wait_until 5 has_usable "$map" 2; }
 check "many writes" many "aio_write -P 17"
 scripted replace 0 unit-r "$moving" 3f 05 >/dev/null
-equals "reads under way get nothing of the other unit" "$(many "aio_read -P 17" | grep -c "failed")" 0
+equals "reads under way get nothing of the other unit" "$(many "aio_read -P 17" | tee -a "$work/io.log" | grep -c "failed")" 0
 check "the path is back for writes" back
 scripted replace 0 unit-w "$moving" 3f 05 >/dev/null
 check "writes under way end well" many "aio_write -P 18"
-equals "writes under way are in the right unit" "$(many "aio_read -P 18" | grep -c "failed")" 0
+equals "writes under way are in the right unit" "$(many "aio_read -P 18" | tee -a "$work/io.log" | grep -c "failed")" 0
 check "the path is back at the end" back
 
 # ---- the last path ----
@@ -114,4 +114,4 @@ write_late() {
 	return $status
 }
 refused "both paths changed: I/O fails, it does not go to another unit" "write failed" 1 write_late
-check "no write has reached the other unit" eval '! grep -q "^write" "$work/scripted.log"'
+intact check "no write has reached the other unit" eval '! grep -q "^write" "$work/scripted.log"'

@@ -11,8 +11,8 @@ write_all() { # BYTE: 64 blocks at once, so that each path has some
 	fio --name=w --ioengine=nbd --uri="$(uri "$map")" --rw=write --bs=4k --size=256k --iodepth=64 \
 		--buffer_pattern="$1" --output="$work/fio.out" --aux-path="$work" >"$work/fio.log" 2>&1
 }
-all_is() { qemu-io -f raw -c "read -P $1 0 256k" "$(uri "$map")" | grep -q '^read' &&
-	! qemu-io -f raw -c "read -P $1 0 256k" "$(uri "$map")" | grep -q 'verification failed'; }
+all_is() { qemu-io -f raw -c "read -P $1 0 256k" "$(uri "$map")" | tee -a "$work/io.log" | grep -q '^read' &&
+	! qemu-io -f raw -c "read -P $1 0 256k" "$(uri "$map")" | tee -a "$work/io.log" | grep -q 'verification failed'; }
 
 rounds() { # NAME PROXY-COMMAND…
 	local name=$1 round late=0

@@ -23,6 +23,7 @@ scenario_end() {
 		end_pathd
 	fi
 	if [ -n "${scenario_failed:-}" ]; then
+		report_wrong_data
 		tail -n 40 "$work/pathd.log" >&2
 	fi
 	targets_end

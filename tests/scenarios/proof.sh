@@ -38,6 +38,10 @@ write_twice() {
 	timeout 120 qemu-io -f raw -n -c "aio_write -P 17 1M 4k" -c "sleep 100" -c "aio_write -P 34 1M 4k" \
 		-c "aio_write -P 51 2M 4k" -c "aio_flush" "$(uri "$map")" >"$work/writes.out" 2>&1
 }
+has_byte() { # NAME SECTOR BYTE: a mismatch is fatal if all writes of write_twice were acknowledged
+	check "$1" grep -q "ok byte $3 " <(scripted byte 0 "$2") ||
+		[ "$(grep -c '^wrote ' "$work/writes.out")" != 3 ] || fatal "wrong data: $1"
+}
 before() { # NAME PATTERN PATTERN: both are in the target's log, in that order
 	local first second
 	first=$(line "$2")
@@ -65,9 +69,9 @@ before "only then the write goes out again" "^login $left isid $isid" "^write 0 
 before "the newer one after it" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
 scripted portal "$lost" hold false >/dev/null
 sleep 0.3
-check "nothing comes late" eval '! grep -q "^write.*through '"$lost"'" "$work/scripted.log"'
-check "the newest content is there" grep -q "ok byte 22 " <(scripted byte 0 2048)
-check "the other block too" grep -q "ok byte 33 " <(scripted byte 0 4096)
+intact check "nothing comes late" eval '! grep -q "^write.*through '"$lost"'" "$work/scripted.log"'
+has_byte "the newest content is there" 2048 22
+has_byte "the other block too" 4096 33
 check "the path comes back" wait_until 10 has_usable "$map" 2
 
 # ---- a logout that the target asks for cuts a write off: the next login proves it over ----
@@ -77,8 +81,8 @@ timeout 120 qemu-io -f raw -c "write -P 68 1M 4k" "$(uri "$map")" >"$work/writes
 writer=$!
 check "a write is left unanswered" wait_until 3 said 1 "^no answer"
 scripted async 1 0 0 1 >/dev/null
-check "it ends well when the target asks for a logout, without reinstate-timeout" wait "$writer"
-check "its content is there" grep -q "ok byte 44 " <(scripted byte 0 2048)
+check "it ends well when the target asks for a logout, without reinstate-timeout" wait "$writer" &&
+	intact check "its content is there" grep -q "ok byte 44 " <(scripted byte 0 2048)
 check "the sessions come back" wait_until 10 has_usable "$map" 2
 end_pathd
 end_spawned "$scripted_pid"
@@ -100,7 +104,7 @@ waited=$(($(at "^write 0 2048 8 11 through $left") - $(at "^kept 0 2048 8 11 thr
 at_least "it goes out again when reinstate-timeout is over (ms)" $waited $reinstate_ms
 at_most "and before twice that time (ms)" $waited $((2 * reinstate_ms))
 before "the one that overlaps it waited behind it" "^write 0 2048 8 11 through $left" "^write 0 2048 8 22 through $left"
-check "the newest content is there then" grep -q "ok byte 22 " <(scripted byte 0 2048)
+has_byte "the newest content is there then" 2048 22
 scripted portal "$lost" login normal >/dev/null
 scripted portal "$lost" hold false >/dev/null
 check "the path comes back there too" wait_until 10 has_usable "$map" 2
@@ -133,6 +137,6 @@ check "the client still waits" kill -0 "$writer"
 check "no write has gone through anywhere" eval '! grep -q "^write" "$work/scripted.log"'
 scripted portal "$left" hold false >/dev/null
 check "they end well when a portal answers again" wait "$writer"
-check "the newest content is there after all" grep -q "ok byte 22 " <(scripted byte 0 2048)
+has_byte "the newest content is there after all" 2048 22
 scripted portal "$lost" hold false >/dev/null
 check "both paths come back" wait_until 10 has_usable "$map" 2

@@ -43,8 +43,8 @@ check "7: and still joined" on a is_state joined
 exits "45: nobody fences himself" 1 on b pr fence 2 --all
 exits "36: b fences a" 0 on b pr fence 1 --all
 check "36: a knows" on a wait_until 5 is_state fenced
-refused "36: its writes fail" "not permitted|ermission|failed" 1 on a write 51
-refused "49: nor does it write zeroes, which tgt lets in" "not permitted|ermission|failed" 1 on a zero
+fatal_on_success refused "36: its writes fail" "not permitted|ermission|failed" 1 on a write 51
+fatal_on_success refused "49: nor does it write zeroes, which tgt lets in" "not permitted|ermission|failed" 1 on a zero
 exits "fenced has its own exit status" 3 on a pr verify --all
 exits "45: who is fenced fences nobody" 3 on a pr fence 2 --all
 exits "47: fenced again" 0 on b pr fence 1 --all
@@ -65,7 +65,7 @@ check "it writes again" on a write 85
 
 exits "16: a leaves" 0 on a pr leave --all
 check "16: its key is gone" on b wait_until 10 has_keys aabbccccbbaa0002
-refused "16: the reservation keeps it out" "not permitted|ermission|failed" 1 on a write 51
+fatal_on_success refused "16: the reservation keeps it out" "not permitted|ermission|failed" 1 on a write 51
 exits "it joins again" 0 on a pr join --all
 exits "26: a releases nothing of b's" 8 on a pr release "$map"
 cluster=112233445566 start_node c 1

@@ -83,7 +83,7 @@ check "58: no key is left" on a wait_until 5 has_keys
 exits "58: a hears of it once" 1 on a scsi ready
 exits "58: a can reserve it" 0 on a scsi reserve
 check "58: a writes" on a io "write -P 68 1M 4k"
-refused "58: b does not" "not permitted|ermission|failed" 1 on b io "write -P 85 1M 4k"
+fatal_on_success refused "58: b does not" "not permitted|ermission|failed" 1 on b io "write -P 85 1M 4k"
 exits "58: b hears of it" 1 on b scsi ready
 exits "58: and finds it reserved" 8 on b scsi reserve
 check "58: what a wrote is there" on a io "read -P 68 1M 4k"

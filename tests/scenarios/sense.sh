@@ -81,10 +81,10 @@ scripted heal 0 >/dev/null
 
 # Zeroes with FUA are written, then flushed; only both together are an answer.
 scripted fault 0 35 -1 02 4 3e 01 >/dev/null
-refused "a flush that fails fails the zeroes with FUA" "rror" 1 io -c "write -z -f 0 4k"
+fatal_on_success refused "a flush that fails fails the zeroes with FUA" "rror" 1 io -c "write -z -f 0 4k"
 scripted heal 0 >/dev/null
 scripted fault 0 88 1 02 13 0c 00 300 307 >/dev/null
-refused "a deferred write error, met by a read: the next flush tells it" "read 4096" 1 \
+fatal_on_success refused "a deferred write error, met by a read: the next flush tells it" "read 4096" 1 \
 	io -c "read -P 7 $((300 * 512)) 4k" -c flush
 check "the one after that does not" io -c flush
 scripted heal 0 >/dev/null

@@ -30,9 +30,8 @@ late_write() { # the client writes the old, then the new, while the sessions are
 	done
 	wait $client
 }
-check "a write that is slow is cut off, and a newer one follows" late_write
-sleep 2.5
-equals "the newer one stays" "$(xxd -s 1048576 -l 4 -p "$work/disk.img")" 22222222
+check "a write that is slow is cut off, and a newer one follows" late_write && sleep 2.5 &&
+	intact equals "the newer one stays" "$(xxd -s 1048576 -l 4 -p "$work/disk.img")" 22222222
 
 # ---- many ----
 
@@ -51,6 +50,7 @@ end_stamps() { # NAME
 		echo "# $(tail -1 "$work/stamps.out")"
 	else
 		not_ok "$1" "$(cat "$work/stamps.out") $(tail -3 "$work/stamps.log" | tr '\n' ' ')"
+		report_wrong_data "$work/stamps.log"
 	fi
 }
 both_up() { [ "$(sessions_up)" = 2 ]; }

@@ -122,7 +122,10 @@ class Stamps:
         found = stamp_of(data)
         if found != self.written[block]:
             self.client.counts["old"] += 1
-            print(f"{time.time():.3f} block {block}: stamp {found} instead of {self.written[block]}", file=sys.stderr)
+            # A write that failed may still have reached the medium. tests/lib/fatal.sh matches the prefix.
+            prefix = "" if found > self.written[block] and self.client.counts["errors"] else "wrong data: "
+            print(f"{prefix}{time.time():.3f} block {block}: stamp {found} instead of {self.written[block]}",
+                  file=sys.stderr)
             self.written[block] = found
 
     def run(self, again):

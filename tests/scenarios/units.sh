@@ -35,7 +35,7 @@ write_all() { # BYTE: in small pieces, so that each path has its turn
 		! grep -qi error "$work/io.log"
 }
 path_is() { [ "$(ctl path list "$map" --json | jq -r ".paths[] | select(.portal == \"127.0.0.1:$1\") | .state")" = "$2" ]; }
-check "writes go through the controller that takes them" write_all 17
+check "writes go through the controller that takes them" write_all 17 || report_wrong_data
 check "the other one stands by" wait_until 10 path_is "${scripted_ports[1]}" standby
 check "and the map is in order" map_is state ok
 

@@ -14,7 +14,7 @@ if [ "${PATHD_GUEST:-}" = yes ]; then # what the machine does
 		--bs=4k --direct=1 --iodepth=16 --ioengine=libaio --rate_iops=200 --time_based=1 \
 		--runtime=20 --verify=crc32c --verify_backlog=64 --verify_fatal=1 --output="$work/fio.log"
 	umount /disk
-	check "a sound file system" e2fsck -fn /dev/vda
+	intact check "a sound file system" e2fsck -fn /dev/vda
 	exit
 fi
 

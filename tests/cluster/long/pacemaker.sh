@@ -49,6 +49,7 @@ check "a writes" on a eval 'echo "from a" >/srv/file && sync /srv/file'
 kill_guest a
 check "b mounts it when a has lost its power" on b wait_until 60 mountpoint /srv
 held_by "after a was fenced" b:2
-check "what a wrote is there" on b grep "from a" /srv/file
+check "what a wrote is there" on b grep "from a" /srv/file ||
+	! on b mountpoint -q /srv || fatal "wrong data: the synced file is missing or differs"
 check "Pacemaker knows that a was fenced" on b eval 'stonith_admin --history a --verbose | grep "^reboot of a successful"'
 end_guests

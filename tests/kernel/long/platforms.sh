@@ -80,7 +80,7 @@ keeps_data() { # DEVICE: in its last block
 	echo "$EPOCHREALTIME" >"$work/stamp"
 	dd if="$work/stamp" of="$1" bs=4k seek=$block conv=sync,nocreat oflag=direct status=none &&
 		read -r -N 17 out < <(dd if=/tmp/volume.img bs=4k skip=$block count=1 status=none) &&
-		is "what the target has" "$out" "$(<"$work/stamp")"
+		is "wrong data: the last block on the target" "$out" "$(<"$work/stamp")"
 }
 is_empty() { ! compgen -G '/sys/class/iscsi_session/*' && ! compgen -G '/sys/block/dm-*'; }
 

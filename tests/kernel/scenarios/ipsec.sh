@@ -170,8 +170,8 @@ start_pathd
 check "the key daemon ends while pathd is away: the session is lost" soon is_out
 start_charon ours
 check "it is back with the key daemon, from the stored key" soon works
-check "a write of that time has waited" wait "$writer"
-check "and has arrived" cmp -n 64k /tmp/data /tmp/a.img
+check "a write of that time has waited" wait "$writer" &&
+	intact check "and has arrived" cmp -n 64k /tmp/data /tmp/a.img
 
 end_charon theirs KILL
 in_target ip xfrm state flush

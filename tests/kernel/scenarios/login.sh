@@ -36,8 +36,8 @@ equals "eight sessions" "$(kernel_sessions | wc -w)" 8
 equals "pathd counts the same" "$(usable_paths "$map")" 8
 check "data goes out and comes back" eval 'dd if=/dev/urandom of="$work/data" bs=1M count=8 2>/dev/null &&
 	dd if="$work/data" of="/dev/mapper/$map" bs=256k seek=224 oflag=direct 2>/dev/null &&
-	cmp -i 0:$((56 << 20)) "$work/data" "/dev/mapper/$map"'
-check "and is the target's" cmp -i 0:$((56 << 20)) "$work/data" /tmp/one.img
+	cmp -i 0:$((56 << 20)) "$work/data" "/dev/mapper/$map"' &&
+	intact check "and is the target's" cmp -i 0:$((56 << 20)) "$work/data" /tmp/one.img
 equals "the kernel knows the initiator's name" "$(sort -u /sys/class/iscsi_session/session*/initiatorname)" \
 	"$(ctl node show --json | jq -r .name)"
 
@@ -67,7 +67,7 @@ for digest in --header-digest --data-digest; do
 	name=${digest#--}
 	equals "$digest: the kernel uses it" "$(parameter "${name/-/_}")" 1
 	equals "$digest: it read what was written" \
-		"$(cmp -i 0:$((56 << 20)) "$work/data" "/dev/mapper/$map" 2>&1)" ""
+		"$(cmp -i 0:$((56 << 20)) "$work/data" "/dev/mapper/$map" 2>&1 | tee -a "$work/io.log")" ""
 	check "$digest: log out" ctl logout "$iqn"
 	nothing_left "$digest"
 done

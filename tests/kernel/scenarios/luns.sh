@@ -75,7 +75,7 @@ other=$(map_of other)
 check "replaced while away: of one path" wait_until 5 has_active "$other" 1
 equals "replaced while away: the first map has one path" "$(path_states "$one")" A
 stop_traffic "replaced while away: no I/O error"
-check "69: replaced while away: nothing was written to the other unit" is_zero /tmp/other.img
+intact check "69: replaced while away: nothing was written to the other unit" is_zero /tmp/other.img
 check "the number is given back while the session is away" eval 'fault disabled on 2; lio_no_lun 2 1; lio_lun 2 1 one; fault disabled off 2'
 check "given back: two paths again" wait_until 20 has_active "$one" 2
 check "given back: the other's map goes" wait_until 15 eval '[ "$(count_maps)" = 2 ]'
@@ -91,7 +91,7 @@ check "replaced under traffic: a map of its own" wait_until 15 eval '[ -n "$(map
 nap 1
 equals "replaced under traffic: the first map has one path" "$(path_states "$one")" A
 stop_traffic "replaced under traffic: no I/O error"
-check "replaced under traffic: nothing was written to the other unit" is_zero /tmp/other.img
+intact check "replaced under traffic: nothing was written to the other unit" is_zero /tmp/other.img
 
 # ---- none is left, not even number 0; then one that no command looks for ----
 

@@ -74,4 +74,4 @@ check "clone: rescan" ctl rescan "$iqn"
 check "clone: both of its paths are reported" wait_until 30 has_problems 2
 equals "clone: the table has the paths of the original" "$(path_states "$map")" "A A"
 check "clone: the map is writable" write_end
-check "clone: it received no writes" cmp -n $((32 << 20)) "$(cat "$work/clone.loop")" /dev/zero
+intact check "clone: it received no writes" cmp -n $((32 << 20)) "$(cat "$work/clone.loop")" /dev/zero

@@ -20,7 +20,7 @@ check "both have keys" wait_until 60 has_registrations b 1
 check "it writes" write
 # The map queues indefinitely, so a write that is queued ends with status 124 instead of 1.
 fails_at_once() { # NAME
-	refused "$1" "error|denied|not permitted|exchange" 1 write
+	fatal_on_success refused "$1" "error|denied|not permitted|exchange" 1 write
 }
 # Each registration counts PRGENERATION up; those of the other node do not matter here.
 changes() { echo $(($(generation) - $(registrations b))); }
@@ -79,6 +79,8 @@ fault refuse off 1
 fault refuse off 2
 check "48: it knows when it is back" wait_until 60 is_state fenced
 wait $queued
-equals "48: the write that waited fails" $? 1
+status=$?
+equals "48: the write that waited fails" $status 1
+[ $status != 0 ] || fatal "a queued write of the fenced node was acknowledged"
 equals "48: no key" "$(registrations a)" 0
 end_node b

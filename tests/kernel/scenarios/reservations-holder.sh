@@ -71,5 +71,5 @@ fault refuse off 2
 check "29: the path that was away is back" wait_until 60 eval '[ "$(sessions_up)" = 2 ]'
 nap 2
 equals "29: it has no key" "$(registrations a)" 0
-refused "29: and writes nothing" "" 1 write
+fatal_on_success refused "29: and writes nothing" "" 1 write
 end_node b

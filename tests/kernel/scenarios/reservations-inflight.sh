@@ -42,7 +42,7 @@ check "32 writes are under way" wait_until 60 in_flight
 (nap 3; epoch_ms >"$work/resumed"; dmsetup resume slow) &
 exits "39: fenced" 0 on b pr fence 1 "$map"
 at_least "39: not before they had ended" "$(epoch_ms)" "$(cat "$work/resumed")"
-check "39: the other node writes" qemu-io -f raw -c "write -P 34 0 128k" "$socket"
+check "39: the other node writes" qemu-io -f raw -c "write -P 34 0 128k" "$socket" || { end_node b; exit 1; }
 wait $victim
 nap 2
 check "39: nothing else lands" qemu-io -f raw -c "read -P 34 0 128k" "$socket"

@@ -49,7 +49,7 @@ exits "41: fenced" 0 on b pr fence 1 "$map"
 check "41: it knows" wait_until 30 is_state fenced
 nap 2
 equals "41: once" "$(event_count node-fenced "\"object\":\"$map\"")" 1
-refused "41: nothing is written" "" 1 write
+fatal_on_success refused "41: nothing is written" "" 1 write
 end_node b
 
 # ---- a port in standby ----

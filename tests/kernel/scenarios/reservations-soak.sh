@@ -10,7 +10,7 @@
 seconds=${1:-40} seed=${2:-${PATHD_TEST_SEED:-1}}
 echo "# $seconds s, seed $seed"
 RANDOM=$seed
-read_medium() { "$PATHD_SOURCE/tests/cluster/stamps.py" read "$medium" 0; }
+read_medium() { "$PATHD_SOURCE/tests/cluster/stamps.py" read "$medium" 0 2>&1; }
 
 network 2
 start_udev
@@ -60,7 +60,7 @@ happen() {
 # ---- rounds ----
 
 writes() { [ "$(read_medium)" != "$before" ]; }
-fail() { not_ok "73: round $round: $1" "$2"; exit; }
+fail() { not_ok "73: round $round: $1" "$2"; report_wrong_stamps "${3:-$2}" "${4:-}"; exit; } # NAME WHY [STAMPS STAMPS]
 round() {
 	local writer after fenced written why
 	before=$(read_medium) || fail "the medium" "$before"
@@ -75,10 +75,10 @@ round() {
 	fenced=$(read_medium) || fail "the medium" "$fenced"
 	wait $writer
 	written=$(tail -1 "$work/written")
-	why=$(are_next "$written" "$fenced") || fail "what was acknowledged" "$why"
+	why=$(are_next "$written" "$fenced") || fail "what was acknowledged" "$why" "$written" "$fenced"
 	happen
 	after=$(read_medium)
-	[ "$after" = "$fenced" ] || fail "a write after the fence" "found $after after $fenced"
+	[ "$after" = "$fenced" ] || fail "a write after the fence" "found $after after $fenced" "$after" "$fenced"
 	wait_until 60 is_state fenced || fail "a knows" "$(state)"
 	wait_until 60 pr unfence "$map" || fail "a is let in" "$(pr unfence "$map" 2>&1)"
 	wait_until 60 has_active "$map" 2 || fail "on both paths" "$(path_states "$map")"

@@ -78,6 +78,7 @@ end_stamps() { # NAME
 		ok "$1: no old copy"
 	else
 		not_ok "$1: no old copy" "$(tail -3 "$work/stamps.log" | tr '\n' ' ')"
+		report_wrong_data "$work/stamps.log"
 	fi
 }
 

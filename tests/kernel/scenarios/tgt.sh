@@ -46,7 +46,7 @@ device=$(basename "$(readlink -e "/dev/mapper/$map")")
 block=1000
 # Each of six blocks is written twice; the target has the first copies still when a path goes.
 overtake() { # NAME COMMAND…
-	local name=$1 k writers=() stale=0
+	local name=$1 k writers=() stale=0 severity=intact
 	shift
 	for k in 1 2 3 4 5 6; do
 		{ write_block "$work/old" $((block + k)) && write_block "$work/new" $((block + k)); } \
@@ -55,12 +55,12 @@ overtake() { # NAME COMMAND…
 	done
 	check "$name: writes are on their way" wait_until 10 writes_inflight 6
 	"$@"
-	check "$name: all are acknowledged" wait "${writers[@]}"
+	check "$name: all are acknowledged" wait "${writers[@]}" || severity=''
 	nap 3
 	for k in 1 2 3 4 5 6; do
 		cmp -s -n 4096 -i $(((block + k) * 4096)):0 /tmp/disk.img "$work/new" || stale=$((stale + 1))
 	done
-	equals "$name: old copies on newer data" $stale 0
+	$severity equals "$name: old copies on newer data" $stale 0
 	block=$((block + 10))
 }
 overtake "dropped" ctl session drop 1

@@ -84,7 +84,7 @@ check "it is still there" has_active renamed 2
 fails_with "log out below it" last-session ctl logout "$iqn"
 check "files are there" eval 'echo lives >/mnt/files/word && sync -f /mnt/files/word && grep -q lives /mnt/files/word'
 check "umount" umount /mnt/files
-check "the file system is whole" fsck.ext4 -fn /dev/group/files
+intact check "the file system is whole" fsck.ext4 -fn /dev/group/files
 check "the group ends" quiet vgchange -an group
 settle
 check "remove it now" ctl map remove renamed
