@@ -247,7 +247,7 @@ static void what_was_asked_for_before_a_disconnect_is_done(void **state)
 	assert_int_equal(reply(client, PATIENCE_MS), 0);
 	assert_int_equal(recv(client, data, sizeof(data), MSG_WAITALL), sizeof(data));
 	for (size_t i = 0; i < sizeof(data); i++)
-		assert_int_equal(data[i], i < 3 * BLOCK ? 'a' : 'b');
+		assert_memory_equal(&data[i], i < 3 * BLOCK ? "a" : "b", 1);
 	close(client);
 }
 
