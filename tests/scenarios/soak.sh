@@ -3,7 +3,7 @@
 # Everything at once: stamped writes over three kinds of targets, while connections break in every way, targets
 # and the daemon are killed, its disk is full, nobody reads its log, and clients and administrators do as
 # they like. No block may go back to an older stamp, no I/O may fail, and the daemon may not grow.
-# tests/soak makes it longer: soak.sh BUILD [SECONDS [SEED]]. The same seed has the same order of events.
+# Usage: soak.sh BUILD [SECONDS [SEED]]. The same seed has the same order of events.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 needs tgtd python3 jq
