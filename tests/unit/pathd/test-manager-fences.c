@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "manager-reserve-steps.h"
+#include "pathd/manager/internal.h"
 #include "manager-rig-interface.h"
 
 #define FOREIGN_KEY 0x1122334455660001
@@ -179,7 +180,7 @@ static bool the_living_are_fenced(struct rig *rig)
 	return true;
 }
 
-/* Each of them is waited for 10 s; rig_run() waits for 5. */
+/* The fence waits 10 s for each unreachable LUN, which must not delay the other LUNs. */
 static void dead_units_keep_a_fence_of_many_from_no_other(void **state)
 {
 	const struct manager_reservation_order fence = {
@@ -188,6 +189,7 @@ static void dead_units_keep_a_fence_of_many_from_no_other(void **state)
 	struct rig *rig = reserve->rig;
 	struct rig_answer answer;
 	const struct manager_reply reply = rig_reply(&answer);
+	uint64_t start_ms;
 
 	for (unsigned int lun = 0; lun <= MANY; lun++)
 		rig->units[lun] = (struct rig_unit){
@@ -206,7 +208,9 @@ static void dead_units_keep_a_fence_of_many_from_no_other(void **state)
 		rig_lose(rig, session, PLANE_DOWN_RESET);
 	rig_run(rig, the_living_are_whole);
 	assert_int_equal(manager_reservation_change(rig->manager, &fence, &reply, NULL), 0);
+	start_ms = manager_now_ms(rig->manager);
 	rig_run(rig, the_living_are_fenced);
+	assert_in_range(manager_now_ms(rig->manager) - start_ms, 0, 5000);
 	assert_false(answer.done);
 	for (unsigned int lun = 0; lun < MANY; lun++)
 		assert_int_equal(registrations(lun, 2), is_dead(lun));

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "manager-reserve-steps.h"
+#include "pathd/manager/internal.h"
 
 /* A unit that is silent keeps the command from its end. */
 static void begin_login(void)
@@ -267,7 +268,7 @@ static void where_all_may_be_missing_nobody_wins(void **state)
 	assert_int_equal(fence_on(2).state, STORE_FENCE_GIVEN_UP);
 }
 
-/* With a command on its way to it. 10 s would be too long: rig_wait() waits for 5. */
+/* A command to the LUN is in flight. The fence must not wait 10 s for the LUN to return. */
 static void a_unit_that_dies_in_a_fence_may_be_missing(void **state)
 {
 	const struct manager_reservation_order fence = {
@@ -277,6 +278,7 @@ static void a_unit_that_dies_in_a_fence_may_be_missing(void **state)
 	struct rig_answer answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	uint32_t peers[3];
+	uint64_t lost_ms;
 
 	share_three_units(peers);
 	let_be_missing(identity_of(2));
@@ -287,7 +289,9 @@ static void a_unit_that_dies_in_a_fence_may_be_missing(void **state)
 	rig_run(reserve->rig, is_held);
 	lose_unit_two();
 	rig_reserve_go_on(reserve);
+	lost_ms = manager_now_ms(reserve->rig->manager);
 	rig_wait(reserve->rig, &answer);
+	assert_in_range(manager_now_ms(reserve->rig->manager) - lost_ms, 0, 5000);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(answer.parts, 3);
 	bring_unit_two_back();
