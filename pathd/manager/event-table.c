@@ -220,7 +220,7 @@ static const struct event_row rows[] = {
 	  "SYNCHRONIZE CACHE failed or could not be sent. Recent writes may exist only in the "
 	  "write cache of the array. To flush them, attach the LUN and detach it again when a "
 	  "path is usable." },
-	{ EVENT_LUN_SKIPPED, NULL, NULL, "lun-skipped",
+	{ EVENT_LUN_UNSUPPORTED, NULL, NULL, "lun-unsupported",
 	  "3337cbdda7604d70b2b8007f49004e7d",
 	  "Session @PATHD_OBJECT@ does not use some of its LUNs",
 	  "The target reports a LUN that is not a disk, is a management LUN, uses an unsupported "

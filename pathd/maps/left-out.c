@@ -52,7 +52,7 @@ static void tell(const struct nexus *nexus, enum manager_event_level level, cons
 	char name[16];
 
 	snprintf(name, sizeof(name), "%u", nexus->id);
-	events_tell(nexus->manager->events, EVENT_LUN_SKIPPED,
+	events_tell(nexus->manager->events, EVENT_LUN_UNSUPPORTED,
 		    &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
 }
 

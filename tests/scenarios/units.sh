@@ -21,7 +21,7 @@ luns_are() { [ "$(luns)" = "$1" ]; }
 check "two units have paths" wait_until 10 luns_are "[0,300]"
 check "the third is there to manage the array by" \
 	eval 'ctl session show 1 | grep -q "LUN 31.*PATHD Universal Xport"'
-equals "it is told once" "$(event_count lun-skipped "LUN 31")" 2
+equals "it is told once" "$(event_count lun-unsupported "LUN 31")" 2
 scripted add 7 late 8388608 >/dev/null
 check "a unit that nobody told of is found" wait_until 20 luns_are "[0,7,300]"
 

@@ -470,7 +470,7 @@ static void what_is_no_disk_is_left_out(void **state)
 	commands = rig->commands;
 	while (rig->commands < commands + 50) /* several lists */
 		assert_true(sd_event_run(rig->event, 1000000) >= 0);
-	assert_int_equal(count_events_of(rig, EVENT_LUN_SKIPPED), 8);
+	assert_int_equal(count_events_of(rig, EVENT_LUN_UNSUPPORTED), 8);
 	rig->units[1].present = false;
 	rig->units[2].device_type = 0;
 	rig_run(rig, nothing_is_left_out);
