@@ -68,6 +68,10 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
+	struct port *port = sdev->port;
+
+	disk_table_remove(&disks.table, sdev);
+	disk_table_remove_port(port);
 	disk_table_close(&disks.table);
 	return 0;
 }
