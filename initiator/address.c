@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Portal addresses as text: host[:port][,tag], IPv6 in brackets. RFC 7143, 13.8. */
+/*
+ * Parsing and formatting of portal addresses: host[:port][,tag], with IPv6 hosts in brackets. RFC
+ * 7143, 13.8.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
@@ -14,7 +17,7 @@ static bool is_host_character(char c)
 	return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_';
 }
 
-/* '%' and what follows name an interface: fe80::1%eth0. */
+/* '%' introduces the zone, which is an interface name: fe80::1%eth0. */
 static bool is_ipv6_character(char c)
 {
 	return is_host_character(c) || c == ':' || c == '%';
@@ -31,7 +34,7 @@ static int bad_character(char c, const char *where, struct fault *fault)
 static int read_host(const char *text, size_t length, bool ipv6, char host[ISCSI_HOST_SIZE],
 		     struct fault *fault)
 {
-	bool zone = false; /* behind the '%': enP1p1s0 is not enp1p1s0 */
+	bool zone = false; /* the zone keeps its case: enP1p1s0 is not enp1p1s0 */
 
 	if (length == 0)
 		return fault_set(fault, -EINVAL, "the host is missing");
@@ -59,7 +62,7 @@ static bool read_ipv6(const char *host, struct in6_addr *out)
 	return inet_pton(AF_INET6, bare, out) == 1;
 }
 
-/* Targets and people write the same address in several ways. */
+/* Rewrite an IPv6 address in canonical form, because targets and users spell it in various ways. */
 static void write_ipv6(char host[ISCSI_HOST_SIZE])
 {
 	char text[INET6_ADDRSTRLEN];
@@ -74,7 +77,7 @@ static void write_ipv6(char host[ISCSI_HOST_SIZE])
 		strcpy(stpcpy(host, text), zone);
 }
 
-/* A decimal number of @length digits and nothing else. */
+/* Parse exactly @length decimal digits. */
 static int read_number(const char *text, size_t length, const char *what, unsigned int min,
 		       uint16_t *out, struct fault *fault)
 {
@@ -91,7 +94,7 @@ static int read_number(const char *text, size_t length, const char *what, unsign
 	return 0;
 }
 
-/* Splits off `,tag`; @length becomes that of what stands before. */
+/* Parse an optional `,tag` suffix and shorten *length to exclude it. */
 static int read_tag(const char *text, size_t *length, struct iscsi_address *address,
 		    struct fault *fault)
 {
@@ -109,13 +112,13 @@ static int read_tag(const char *text, size_t *length, struct iscsi_address *addr
 	return 0;
 }
 
-/* The closing bracket, or the only colon, or the end. */
+/* Return the offset of the closing bracket, or of the only colon, or otherwise @length. */
 static size_t end_of_host(const char *text, size_t length, bool bracketed)
 {
 	const char *end = memchr(text, bracketed ? ']' : ':', length);
 
 	if (!bracketed && end && memchr(end + 1, ':', length - (size_t)(end + 1 - text)))
-		return length; /* bare IPv6: no room for a port */
+		return length; /* IPv6 without brackets cannot have a port */
 	return end ? (size_t)(end - text) : length;
 }
 
@@ -190,7 +193,7 @@ bool iscsi_address_equal(const struct iscsi_address *a, const struct iscsi_addre
 		return false;
 	if (strcmp(a->host, b->host) == 0)
 		return true;
-	/* One that was stored before addresses were written in one way only. */
+	/* An IPv6 address stored by an older version may not be in canonical form. */
 	return strchr(a->host, ':') && strchr(b->host, ':') &&
 	       strcmp(a->host + strcspn(a->host, "%"), b->host + strcspn(b->host, "%")) == 0 &&
 	       read_ipv6(a->host, &one) && read_ipv6(b->host, &other) &&

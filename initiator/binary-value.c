@@ -42,7 +42,7 @@ static int parse_hex(const char *text, uint8_t *out, size_t size, size_t *length
 	return 0;
 }
 
-/* Padding may be left out but not be wrong. */
+/* The padding is optional, but must be correct if present. */
 static int parse_base64(const char *text, uint8_t *out, size_t size, size_t *length)
 {
 	const size_t all = strlen(text);
@@ -62,7 +62,7 @@ static int parse_base64(const char *text, uint8_t *out, size_t size, size_t *len
 		if (digit < 0)
 			return -EINVAL;
 		bits = bits << 6 | (uint32_t)digit;
-		/* Every digit but the first of four completes a byte. */
+		/* In each group of four digits, every digit except the first completes a byte. */
 		if (i % 4 > 0)
 			out[done++] = (uint8_t)(bits >> (6 - 2 * (i % 4)));
 	}

@@ -8,10 +8,14 @@
 #define BINARY_VALUE_TEXT_SIZE(bytes) (2 + 2 * (bytes) + 1)
 
 /**
- * binary_value_parse - either form, prefixes and hexadecimal digits in either case.
- * Returns 0 with 1 .. @size bytes in @out, or -EINVAL (malformed, empty, too long).
+ * binary_value_parse - decode a hexadecimal or base64 value. The prefix and hex digits may be in
+ * either case.
+ *
+ * Returns 0 with 1 .. @size bytes in @out, or -EINVAL if @text is malformed, empty or too long.
  */
 int binary_value_parse(const char *text, uint8_t *out, size_t size, size_t *length);
 
-/** Writes 0x and lower-case digits; @text has BINARY_VALUE_TEXT_SIZE(length) bytes. */
+/**
+ * Write "0x" and lower-case hex digits to @text, which has BINARY_VALUE_TEXT_SIZE(length) bytes.
+ */
 void binary_value_format(const uint8_t *bytes, size_t length, char *text);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* CHAP without an exchange: the digests, what a configuration must keep to, what to offer. */
+/*
+ * The stateless parts of CHAP: hash algorithms, validation of the settings, and algorithm offers.
+ */
 #include <errno.h>
 #include <nettle/md5.h>
 #include <nettle/memops.h>
@@ -145,7 +147,10 @@ static int check_incoming(const struct iscsi_auth *auth, struct fault *fault)
 	if (auth->methods & ISCSI_AUTH_NONE)
 		return fault_set(fault, -EINVAL,
 				 "mutual CHAP cannot be required while none is allowed");
-	/* RFC 7143, 9.2.1: else whoever can ask us to prove ourselves can prove himself. */
+	/*
+	 * With identical secrets, an attacker could authenticate by making us compute the response
+	 * to our own challenge. RFC 7143, 9.2.1.
+	 */
 	if (in->secret_length == out->secret_length &&
 	    memeql_sec(in->secret, out->secret, in->secret_length))
 		return fault_set(fault, -EINVAL,
@@ -173,7 +178,7 @@ int iscsi_auth_check(const struct iscsi_auth *auth, struct fault *fault)
 	return result;
 }
 
-/* Those of @list that @allowed and the floor admit. */
+/* Copy the algorithms of @list that are in the mask @allowed and have a number above @above. */
 static size_t select_algorithms(const uint8_t *list, size_t length, unsigned int allowed,
 				uint8_t above, uint8_t out[ISCSI_CHAP_OFFER_MAX])
 {
@@ -188,7 +193,9 @@ static size_t select_algorithms(const uint8_t *list, size_t length, unsigned int
 size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attempt,
 			uint8_t out[ISCSI_CHAP_OFFER_MAX])
 {
-	/* 7 is never mixed with others: tgt would choose it and compute SHA-1. */
+	/*
+	 * Offer 7 only on its own, because tgt would choose it from a list and then compute SHA-1.
+	 */
 	static const struct {
 		uint8_t algorithms[3];
 		uint8_t count;
@@ -198,7 +205,10 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 
 	if (!allowed)
 		allowed = ~0U;
-	/* What worked comes first; after it only stronger ones, and their numbers are in order. */
+	/*
+	 * Try the previously accepted algorithm first, and then only stronger ones. A higher number
+	 * means a stronger algorithm.
+	 */
 	if (remembered && attempt == 0) {
 		out[0] = proven;
 		return 1;
@@ -209,7 +219,10 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 
 		count = select_algorithms(offers[i].algorithms, offers[i].count, allowed,
 					  remembered ? proven : 0, out);
-		/* 5 alone was the first offer already. */
+		/*
+		 * If neither 6 nor 8 is allowed, the first offer was already 5 alone, so skip the
+		 * repeat.
+		 */
 		if (count > 0 && !last_resort && attempt-- == 0)
 			return count;
 	}

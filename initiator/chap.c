@@ -16,7 +16,7 @@
 
 static const uint8_t default_offer[] = { ISCSI_CHAP_SHA3_256, ISCSI_CHAP_SHA1, ISCSI_CHAP_MD5 };
 
-/* What we offer: the configured algorithms or the default. */
+/* Get the algorithms to offer: the configured ones, or the default. Returns their number. */
 static size_t offered(const struct iscsi_auth *auth, const uint8_t **algorithms)
 {
 	*algorithms = auth->algorithm_count > 0 ? auth->algorithms : default_offer;
@@ -48,7 +48,7 @@ int iscsi_chap_write_offer(const struct iscsi_chap *chap, struct iscsi_text_writ
 	return iscsi_text_write(writer, fault, "CHAP_A", "%s", list);
 }
 
-/* 0 .. 255, decimal or after 0x. */
+/* Parse a number from 0 to 255, in decimal or in hexadecimal with a 0x prefix. */
 static bool read_octet(const char *text, uint8_t *out)
 {
 	const bool hex = text[0] == '0' && (text[1] == 'x' || text[1] == 'X');
@@ -100,7 +100,7 @@ static int write_binary(struct iscsi_text_writer *writer, const char *key, const
 	return result;
 }
 
-/* Our own challenge, and what its answers would be. */
+/* Append our challenge for mutual CHAP, and precompute the correct and the reflected response. */
 static int write_challenge(struct iscsi_chap *chap, struct iscsi_text_writer *writer,
 			   struct fault *fault)
 {
@@ -121,7 +121,10 @@ static int write_challenge(struct iscsi_chap *chap, struct iscsi_text_writer *wr
 	return result;
 }
 
-/* A challenge that is ours came back: whoever sent it wants us to answer for it. */
+/*
+ * Detect a reflection attack, in which the peer sends our own challenge so that we compute its
+ * response.
+ */
 static bool is_reflected(const struct iscsi_chap *chap, const uint8_t *challenge, size_t length)
 {
 	return chap->auth->incoming.secret && length >= chap->our_challenge_length &&

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* CRC32C by isa-l: its crc32_iscsi takes and gives the running value, not inverted. */
+/*
+ * CRC32C using isa-l. Its crc32_iscsi() takes and returns the running value without inverting it.
+ */
 #include <limits.h>
 
 #include <isa-l/crc.h>
@@ -8,7 +10,7 @@
 
 uint32_t iscsi_digest_extend(uint32_t running, const void *bytes, size_t length)
 {
-	unsigned char *next = (unsigned char *)bytes; /* isa-l reads only */
+	unsigned char *next = (unsigned char *)bytes; /* isa-l does not modify the buffer */
 
 	while (length > INT_MAX) {
 		running = crc32_iscsi(next, INT_MAX, running);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A discovery as its two files share it: discovery.c talks, discovery-list.c reads the list. */
+/*
+ * Discovery state shared by discovery.c (the protocol) and discovery-list.c (the response parser).
+ */
 #pragma once
 
 #include "pathd/iscsi-discovery.h"
@@ -7,10 +9,10 @@
 
 #include "intake.h"
 
-/* One record, as places in the answer's text. */
+/* One record, as offsets into the response text. */
 struct discovery_entry {
 	uint32_t name;    /* of the NUL-terminated target name */
-	uint32_t address; /* of its address; ISCSI_DISCOVERY_TEXT_MAX: the discovery portal */
+	uint32_t address; /* of its address; ISCSI_DISCOVERY_TEXT_MAX: use the discovery portal */
 };
 
 struct discovery_list {
@@ -20,7 +22,7 @@ struct discovery_list {
 };
 
 enum discovery_state {
-	DISCOVERY_OVER = 0, /* or not begun */
+	DISCOVERY_OVER = 0, /* finished or not started */
 	DISCOVERY_ASKING,
 	DISCOVERY_LOGGING_OUT,
 };
@@ -28,17 +30,17 @@ enum discovery_state {
 struct iscsi_discovery {
 	struct iscsi_discovery_config config;
 	enum discovery_state state;
-	bool complete; /* the list is read */
+	bool complete; /* the target list has been parsed */
 	uint64_t response_deadline_ms;
 	uint64_t total_deadline_ms;
 
 	struct iscsi_numbers numbers;
 	uint16_t cid;
-	uint32_t data_max; /* bytes of a data segment we take */
+	uint32_t data_max; /* our MaxRecvDataSegmentLength */
 	unsigned int pdus; /* received */
 
 	struct intake intake;
-	char *text; /* the whole answer; owned */
+	char *text; /* the whole response; owned */
 	size_t text_length;
 	size_t text_size;
 	struct discovery_list list;
@@ -49,13 +51,14 @@ struct iscsi_discovery {
 };
 
 /**
- * discovery_list_read - make records of an answer; what is invalid is left out and counted.
- * Returns 0, -EPROTO (no list at all), -EFBIG or -ENOMEM.
+ * discovery_list_read - parse a SendTargets response. Invalid entries are skipped and counted.
+ *
+ * Returns 0, -EPROTO if the text is not a target list, -EFBIG or -ENOMEM.
  */
 int discovery_list_read(struct discovery_list *list, const char *text, size_t length,
 			struct fault *fault);
 
-/** Returns false behind the last record. */
+/** Get the record at @index. Returns false if @index is past the last record. */
 bool discovery_list_get(const struct discovery_list *list, const char *text,
 			const struct iscsi_address *portal, size_t index,
 			struct iscsi_discovery_record *record);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The answer to SendTargets: TargetName, then its TargetAddress keys. RFC 7143, appendix C. */
+/*
+ * Parser for the SendTargets response, in which each TargetName is followed by its TargetAddress
+ * keys. RFC 7143, appendix C.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +15,10 @@
 
 #define NO_ADDRESS ISCSI_DISCOVERY_TEXT_MAX
 
-/* The target that the addresses to come belong to. */
+/* The target that the following addresses belong to. */
 struct current {
 	bool valid;
-	bool addressed; /* it has had an address, good or bad */
+	bool addressed; /* at least one address was seen, valid or not */
 	uint32_t name;
 };
 
@@ -57,7 +60,7 @@ static void drop(struct discovery_list *list, const char *text, const struct fau
 		 why->text);
 }
 
-/* A target without any TargetAddress is reached where we asked. */
+/* A target without a TargetAddress is reachable at the discovery portal. */
 static int end_target(struct discovery_list *list, const struct current *current,
 		      struct fault *fault)
 {
@@ -94,7 +97,7 @@ static int on_address(struct discovery_list *list, struct current *current, cons
 	struct iscsi_address address;
 	struct fault why = { 0 };
 
-	if (!current->valid) /* of a target that was left out, or of none */
+	if (!current->valid) /* the target was skipped, or there is none yet */
 		return 0;
 	current->addressed = true;
 	if (iscsi_address_parse(text + place, &address, &why) < 0) {
@@ -104,7 +107,9 @@ static int on_address(struct discovery_list *list, struct current *current, cons
 	return add(list, current->name, place, fault);
 }
 
-/* A string that is no legal pair ends the record it stands in, not the list. */
+/*
+ * A malformed pair invalidates only the target or address that it belongs to, not the whole list.
+ */
 static int on_malformed(struct discovery_list *list, struct current *current, const char *string,
 			const struct fault *why, struct fault *fault)
 {
@@ -164,7 +169,7 @@ bool discovery_list_get(const struct discovery_list *list, const char *text,
 	if (index >= list->summary.records)
 		return false;
 	entry = &list->entries[index];
-	strcpy(record->spelling, text + entry->name); /* was checked: at most 223 bytes */
+	strcpy(record->spelling, text + entry->name); /* validated: at most 223 bytes */
 	iscsi_target_fold(record->spelling, record->target_name, NULL);
 	if (entry->address == NO_ADDRESS)
 		record->address = *portal;

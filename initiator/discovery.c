@@ -36,7 +36,7 @@ void iscsi_discovery_freep(struct iscsi_discovery **discovery)
 	iscsi_discovery_free(*discovery);
 }
 
-/* A header and, once, the request's text are in ->output. */
+/* Start sending the PDU in ->output, which has a header and @data_bytes of text. */
 static int send_output(struct iscsi_discovery *discovery, size_t data_bytes, uint64_t now_ms)
 {
 	discovery->output_length = ISCSI_BHS_BYTES + data_bytes + pad4((uint32_t)data_bytes);
@@ -46,7 +46,10 @@ static int send_output(struct iscsi_discovery *discovery, size_t data_bytes, uin
 	return ISCSI_DISCOVERY_SEND;
 }
 
-/* A closed window leaves only immediate delivery, which takes no number. RFC 7143, 4.2.2.1. */
+/*
+ * Assign a CmdSN. If the command window is closed, return true: the request must then be immediate,
+ * which does not advance CmdSN. RFC 7143, 4.2.2.1.
+ */
 static bool take_cmd_sn(struct iscsi_numbers *numbers, uint32_t *cmd_sn)
 {
 	const bool immediate = serial_less(numbers->max_cmd_sn, numbers->cmd_sn);
@@ -57,7 +60,7 @@ static bool take_cmd_sn(struct iscsi_numbers *numbers, uint32_t *cmd_sn)
 	return immediate;
 }
 
-/* The question, or with a @ttt "go on". */
+/* Send the SendTargets request or, if @ttt is set, an empty request for the next part. */
 static int send_text(struct iscsi_discovery *discovery, uint64_t lun, uint32_t ttt, uint64_t now_ms)
 {
 	const size_t data_bytes = ttt == ISCSI_TAG_NONE ? sizeof(request_text) : 0;
@@ -146,7 +149,7 @@ size_t iscsi_discovery_want(const struct iscsi_discovery *discovery)
 	return intake_want(&discovery->intake);
 }
 
-/* Room for @more bytes behind the text. */
+/* Make space for @more bytes after the text. */
 static int grow_text(struct iscsi_discovery *discovery, size_t more, struct fault *fault)
 {
 	const size_t need = discovery->text_length + more;
@@ -198,7 +201,7 @@ static void take_window(struct iscsi_numbers *numbers, uint32_t exp_cmd_sn, uint
 		numbers->max_cmd_sn = max_cmd_sn;
 }
 
-/* The next PDU of the target may come. */
+/* Prepare to receive the next PDU. */
 static int wait_on(struct iscsi_discovery *discovery)
 {
 	intake_reset(&discovery->intake);
@@ -250,7 +253,7 @@ static int on_nop_in(struct iscsi_discovery *discovery, uint64_t now_ms, struct 
 		.exp_stat_sn = discovery->numbers.exp_stat_sn,
 	});
 	send_output(discovery, 0, now_ms);
-	/* Pings do not buy the target more time for its answer. */
+	/* A ping must not extend the response timeout. */
 	discovery->response_deadline_ms = deadline_ms;
 	return ISCSI_DISCOVERY_SEND;
 }
@@ -304,7 +307,7 @@ static int on_whole(struct iscsi_discovery *discovery, uint64_t now_ms, struct f
 			 iscsi_opcode_name(opcode));
 }
 
-/* Whatever happens once the list is complete, it is complete. */
+/* Update the state after @result. Once the list is complete, an error is reported as FINISH. */
 static int conclude(struct iscsi_discovery *discovery, int result)
 {
 	if (result < 0 || result == ISCSI_DISCOVERY_FINISH)
@@ -318,7 +321,7 @@ int iscsi_discovery_receive(struct iscsi_discovery *discovery, const uint8_t *by
 	int result = iscsi_discovery_tick(discovery, false, now_ms, fault);
 
 	if (discovery->complete)
-		fault = NULL; /* nothing can go wrong any more */
+		fault = NULL; /* errors are ignored from here on */
 	if (result != ISCSI_DISCOVERY_WAIT || iscsi_discovery_want(discovery) == 0)
 		return result;
 	result = (int)intake_feed(&discovery->intake, bytes, length);

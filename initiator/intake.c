@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reads one PDU in the pieces the caller brings. */
+/* Incremental reception of one PDU, for login and discovery. */
 #include <assert.h>
 #include <string.h>
 
@@ -20,7 +20,7 @@ size_t intake_want(const struct intake *intake)
 	return intake->total - intake->have;
 }
 
-/* The part of @bytes (at PDU offset ->have) that lies inside the data segment. */
+/* Store the part of @bytes that is inside the data segment. @bytes starts at PDU offset ->have. */
 static void store_data(struct intake *intake, const uint8_t *bytes, size_t length)
 {
 	const size_t from = MAX_OF(intake->have, intake->data_from);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * One incoming PDU at a time, without digests, asked for piece by piece: the header first, then
- * exactly what it announces. The owner says where the data segment goes once it saw the header.
+ * Incremental reception of one PDU without digests. It requests the header first and then exactly
+ * the bytes that the header announces. After checking the header, the caller specifies where to
+ * store the data segment.
  */
 #pragma once
 
@@ -12,35 +13,33 @@
 
 struct intake {
 	uint8_t bhs[ISCSI_BHS_BYTES];
-	size_t have;      /* bytes of the PDU taken */
-	size_t total;     /* bytes of the PDU, padding included; valid once the header is in */
-	size_t data_from; /* where in the PDU the data begins: behind the AHS, which nobody reads */
+	size_t have;      /* bytes of the PDU received so far */
+	size_t total;     /* PDU length with padding; set by intake_expect() */
+	size_t data_from; /* PDU offset of the data segment; the AHS before it is skipped */
 	size_t data_to;
-	uint8_t *data;    /* borrowed; NULL: passed over */
+	uint8_t *data;    /* borrowed; NULL: discard the data */
 };
 
 enum intake_event {
-	INTAKE_MORE,   /* goes on */
+	INTAKE_MORE,   /* more bytes are needed */
 	INTAKE_HEADER, /* ->bhs is complete: call intake_expect() */
 	INTAKE_WHOLE,  /* the PDU is complete */
 };
 
-/** Begin with the next PDU. */
+/** Prepare for the next PDU. */
 void intake_reset(struct intake *intake);
 
-/** Bytes to read next; never 0 between intake_reset() and INTAKE_WHOLE. */
+/** Return the number of bytes to read next. It is never 0 before INTAKE_COMPLETE. */
 size_t intake_want(const struct intake *intake);
 
-/**
- * intake_feed - take 1 .. intake_want() bytes.
- */
+/** intake_feed - process 1 .. intake_want() received bytes. */
 enum intake_event intake_feed(struct intake *intake, const uint8_t *bytes, size_t length);
 
 /**
- * intake_expect - the header was judged: what follows goes to @data.
- * @data: room for frame->data_bytes, or NULL to pass over it
+ * intake_expect - accept the header and set the destination of the data segment.
+ * @data: buffer for frame->data_bytes, or NULL to discard the data
  *
- * Returns INTAKE_MORE, or INTAKE_WHOLE if nothing follows.
+ * Returns INTAKE_MORE, or INTAKE_COMPLETE if nothing follows the header.
  */
 enum intake_event intake_expect(struct intake *intake, const struct iscsi_frame *frame,
 				uint8_t *data);

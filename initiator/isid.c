@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Initiator session ids. RFC 7143, 11.12.5. */
+/* Initiator session IDs (ISIDs). RFC 7143, 11.12.5. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -15,9 +15,9 @@
 
 #define PORT_UDP 0x10000 /* RFC 4171, 6.3.2 */
 
-/* What has come so far of one portal. */
+/* The attributes of one portal that have been read so far. */
 struct told_portal {
-	bool ours; /* servers may tell the groups of other nodes of the entity, too */
+	bool ours; /* false: a portal group of another node of the entity */
 	const uint8_t *address; /* NULL: none yet */
 	uint32_t port;
 };
@@ -63,7 +63,10 @@ static int add_key(struct isns_list *list, const char *key, const char *value, s
 	return isns_buffer_add(&list->text, pair, length, fault);
 }
 
-/* The RFC has IPv4 as ::ffff:a.b.c.d; isnsadm registers ::a.b.c.d. False: nobody can connect there. */
+/*
+ * Convert a portal to an address. Returns false if it is not a usable TCP address. The RFC encodes
+ * IPv4 as ::ffff:a.b.c.d, but isnsadm registers ::a.b.c.d, so accept both.
+ */
 static bool read_address(const struct told_portal *portal, struct iscsi_address *out)
 {
 	static const uint8_t zeros[16];
@@ -81,7 +84,7 @@ static bool read_address(const struct told_portal *portal, struct iscsi_address 
 	return true;
 }
 
-/* @count: of the target's so far */
+/* Add one portal of a target. *count is the number of portals that the target has so far. */
 static int add_portal(struct isns_list *list, const char *name, const struct told_portal *portal,
 		      uint32_t tag, size_t *count, struct fault *fault)
 {
@@ -122,7 +125,10 @@ int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_
 		if (attribute.tag != last_tag || !portal.ours)
 			continue;
 		told = true;
-		/* A group without a tag says that this portal does not lead there. RFC 4171, 6.5.4. */
+		/*
+		 * A portal group with a NULL tag means that the portal gives no access to the
+		 * target. RFC 4171, 6.5.4.
+		 */
 		if (given)
 			code = add_portal(list, name, &portal, grouped ? get_be32(attribute.value) : 1,
 					  &count, fault);

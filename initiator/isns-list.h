@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Targets and portals that an iSNS server tells, gathered into the list that SendTargets would give. */
+/* Collects the targets and portals that an iSNS server reports into a SendTargets-style list. */
 #pragma once
 
 #include "isns-wire.h"
 
-/** Zeroed at first. */
+/** Initialize it with zeros. */
 struct isns_list {
-	struct isns_buffer names; /* of targets, each with its NUL */
+	struct isns_buffer names; /* target names, each NUL-terminated */
 	size_t count;
 	struct isns_buffer text; /* TargetName and TargetAddress keys */
 	size_t dropped;
@@ -15,22 +15,22 @@ struct isns_list {
 
 void isns_list_clear(struct isns_list *list);
 
-/** One that can be no target's is left out. Returns 0, -EFBIG or -ENOMEM. */
+/** Add a target name. An invalid name is skipped. Returns 0, -EFBIG or -ENOMEM. */
 int isns_list_add_name(struct isns_list *list, const char *name, struct fault *fault);
 
-/** Left out, and counted. */
+/** Count a target as skipped, and record the reason if it is the first. */
 void isns_list_drop(struct isns_list *list, const char *name, const char *why);
 
 /**
- * isns_list_add_portals - of the target @name.
- * @grouped: the answer has portal groups; else portals, whose tag is 1
+ * isns_list_add_portals - add the portals of the target @name from a response.
+ * @grouped: true if the response lists portal groups; false if it lists portals, which get tag 1
  *
- * Returns 1, or 0 where it has none of these for the target; or -EFBIG or -ENOMEM.
+ * Returns 1, 0 if the response lists none for the target, -EFBIG or -ENOMEM.
  */
 int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_attributes attributes,
 			  bool grouped, struct fault *fault);
 
 uint64_t isns_list_fingerprint(const struct isns_list *list);
 
-/** Hands the text over. Returns 0 and *out, -EFBIG or -ENOMEM. */
+/** Move the collected text into a new discovery result, *out. Returns 0, -EFBIG or -ENOMEM. */
 int isns_list_finish(struct isns_list *list, struct iscsi_discovery **out, struct fault *fault);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * One request after the other. Names come first, then the portals of each: isnsd fails where its answer
- * would have more than 8 KiB, which 30 targets with their portals have. Where the names alone are too many
- * for it, the nodes are walked one by one.
+ * An iSNS query: registers this node and fetches the targets, one request at a time.
+ *
+ * It fetches the target names first and then the portals of each target, because isnsd fails if a
+ * response exceeds 8 KiB, which 30 targets with their portals do. If even the names exceed that, it
+ * iterates over the nodes with DevGetNext.
  */
 #include <errno.h>
 #include <strings.h>
@@ -18,19 +20,20 @@
 #define PROTOCOL_ISCSI 2
 #define NODE_TARGET 1
 #define NODE_INITIATOR 2
-#define SCN_OF_TARGETS 0x5c /* added, removed, updated; of targets and ourselves. RFC 4171, 6.4.4 */
+#define SCN_OF_TARGETS 0x5c /* added, removed, updated; targets and self only. RFC 4171, 6.4.4 */
 
-/* What was asked last. */
+/* The request that is outstanding. */
 enum step {
-	STEP_SELF,     /* is this node known? */
-	STEP_MOVE,     /* out of the entity that another initiator has made for it */
+	STEP_SELF,     /* check whether this node is registered */
+	STEP_MOVE,     /* remove this node from an entity that another initiator created for it */
 	STEP_REGISTER,
 	STEP_NOTIFY,
 	STEP_NAMES,
 	STEP_WALK,
-	STEP_WALKED,   /* is the last node still there? A walk also ends at one that has gone */
+	/* check that the last node still exists: its removal also ends the iteration */
+	STEP_WALKED,
 	STEP_GROUPS,
-	STEP_PORTALS,  /* of a target that has no groups */
+	STEP_PORTALS,  /* for a target without portal groups */
 	STEP_LEAVE,
 };
 
@@ -38,19 +41,19 @@ struct isns_visit {
 	struct isns_visit_config config;
 	struct isns_wire wire;
 	enum step step;
-	uint16_t function; /* of the request that is out */
+	uint16_t function; /* of the outstanding request */
 	uint16_t transaction;
-	char walked[256]; /* the last node of a walk */
+	char walked[256]; /* the last node that DevGetNext returned */
 	size_t walked_count;
 	struct isns_list list;
-	size_t name_at; /* in the list's names: the target that is asked for */
+	size_t name_at; /* offset in list.names of the target being queried */
 	struct isns_visit_summary summary;
 	struct iscsi_discovery *found;
 };
 
 struct answer {
 	uint32_t status;
-	struct isns_attributes keys; /* none unless the status is good */
+	struct isns_attributes keys; /* empty unless the status is good */
 	struct isns_attributes operating;
 };
 
@@ -71,7 +74,7 @@ static struct isns_wire *begin(struct isns_visit *visit, enum step step, uint16_
 	return &visit->wire;
 }
 
-/* @tags: what is to be told; the delimiter, which comes before, ends them here */
+/* Append the delimiter and the attributes to request. @tags is terminated by ISNS_TAG_DELIMITER. */
 static int ask_for(struct isns_wire *wire, const uint32_t *tags)
 {
 	isns_encode_text(wire, ISNS_TAG_DELIMITER, NULL);
@@ -95,7 +98,7 @@ static int deregister(struct isns_visit *visit, enum step step, uint32_t tag)
 	return ISNS_VISIT_ASK;
 }
 
-/* Always the whole entity: Microsoft's server refuses to replace a part. */
+/* Always register the whole entity, because Microsoft's server refuses to replace a part of one. */
 static int register_node(struct isns_visit *visit)
 {
 	const struct isns_visit_config *config = &visit->config;
@@ -121,7 +124,7 @@ static int ask_names(struct isns_visit *visit)
 	return ask_for(&visit->wire, TAGS(ISNS_TAG_NAME));
 }
 
-/* Before the names are asked for, so that no change falls in between. */
+/* Register for SCNs. This precedes the query for the names, so that no change is missed. */
 static int ask_for_news(struct isns_visit *visit)
 {
 	visit->summary.registered = true;
@@ -155,7 +158,7 @@ static int ask_groups(struct isns_visit *visit, struct fault *fault)
 	return code < 0 ? code : ISNS_VISIT_FINISH;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static int refused(const struct isns_visit *visit, uint32_t status, struct fault *fault)
 {
@@ -195,7 +198,7 @@ static int on_self(struct isns_visit *visit, const struct answer *answer)
 	return visit->config.registered ? ask_for_news(visit) : register_node(visit);
 }
 
-/* Who is refused may be allowed to ask all the same. */
+/* Continue even if the registration was rejected, because the server may still allow queries. */
 static int on_registered(struct isns_visit *visit, const struct answer *answer)
 {
 	char text[64];
@@ -332,7 +335,7 @@ int isns_visit_receive(struct isns_visit *visit, const uint8_t *bytes, size_t le
 	return on_answer(visit, &answer, fault);
 }
 
-/* ---- life ---- */
+/* ---- creation and accessors ---- */
 
 struct isns_visit *isns_visit_new(const struct isns_visit_config *config)
 {

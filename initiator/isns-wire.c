@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* PDUs become messages and attributes, and back; what a server asks of us is answered here. */
+/*
+ * Encoding and decoding of iSNS PDUs, messages and attributes, and replies to the server's
+ * requests.
+ */
 #include "isns-wire.h"
 
 #include <errno.h>
@@ -14,7 +17,7 @@
 #define FLAG_AUTHENTICATION 0x2000
 #define FLAG_LAST 0x0800
 #define FLAG_FIRST 0x0400
-#define ECHO_MAX 512 /* an ESI has a time, an entity and a portal */
+#define ECHO_MAX 512 /* fits an ESI: timestamp, entity and portal */
 
 int isns_address_parse(const char *text, struct iscsi_address *out, struct fault *fault)
 {
@@ -208,7 +211,7 @@ size_t isns_wire_want(const struct isns_wire *wire)
 							 wire->payload_left;
 }
 
-/* The flags that say who sends are not looked at: isnsd sends its SCN as a client. */
+/* The client and server flags are not checked, because isnsd sets the client flag in its SCNs. */
 static int on_header(struct isns_wire *wire, struct fault *fault)
 {
 	struct isns_message *message = &wire->message;
@@ -238,7 +241,10 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
 	return 0;
 }
 
-/* What has changed is not read: whoever hears it asks the server. RFC 4171, 5.7.5.8 and 5.7.5.13. */
+/*
+ * Reply to an SCN or ESI. The changes in an SCN are not parsed, because the caller queries the
+ * server again. RFC 4171, 5.7.5.8 and 5.7.5.13.
+ */
 static int answer_request(struct isns_wire *wire, struct fault *fault)
 {
 	const struct isns_message *message = &wire->message;
@@ -296,7 +302,7 @@ bool isns_wire_take_news(struct isns_wire *wire)
 	return news;
 }
 
-/* ---- a listener ---- */
+/* ---- listener ---- */
 
 struct isns_wire *isns_listener_new(void)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Messages of iSNS and their attributes, as the files of the codec share them. */
+/* iSNS messages and attributes: internal definitions shared by the isns-*.c files. */
 #pragma once
 
 #include "pathd/isns.h"
 
 #define ISNS_HEADER_BYTES 12
-#define ISNS_OUTPUT_MAX   2048 /* a registration, the longest, has four names */
+#define ISNS_OUTPUT_MAX   2048 /* fits the longest message, a registration with four names */
 
 /** RFC 4171, 4.1.3. */
 enum isns_function {
@@ -16,7 +16,7 @@ enum isns_function {
 	ISNS_SCN_REG = 0x0005,
 	ISNS_SCN = 0x0008,
 	ISNS_ESI = 0x000d,
-	ISNS_RESPONSE = 0x8000, /* and the request's */
+	ISNS_RESPONSE = 0x8000, /* ORed with the request's function */
 };
 
 #define ISNS_FLAG_REPLACE 0x1000 /* RFC 4171, 5.1.4 */
@@ -50,7 +50,7 @@ enum isns_status {
 	ISNS_STATUS_NOT_SUPPORTED = 15,
 };
 
-/** Bytes that grow. */
+/** A growable byte buffer. */
 struct isns_buffer {
 	uint8_t *bytes; /* owned */
 	size_t length;
@@ -61,15 +61,15 @@ struct isns_buffer {
 struct isns_message {
 	uint16_t function;
 	uint16_t transaction;
-	unsigned int pdus;          /* whose header has come */
-	struct isns_buffer payload; /* of all of them: an attribute may span two */
+	unsigned int pdus;          /* number of PDU headers received */
+	struct isns_buffer payload; /* of all its PDUs; an attribute may span two */
 };
 
 struct isns_wire {
-	size_t limit; /* bytes of a message */
+	size_t limit; /* maximum bytes per message */
 	uint8_t header[ISNS_HEADER_BYTES];
 	size_t header_length;
-	size_t payload_left; /* of the PDU whose header is complete */
+	size_t payload_left; /* bytes of the current PDU still to receive */
 	struct isns_message message;
 	unsigned int notices;
 	bool news;
@@ -78,43 +78,54 @@ struct isns_wire {
 	uint8_t output[ISNS_OUTPUT_MAX];
 };
 
-/** A value points into its message; it is shorter than its kind only where its length is 0. */
+/**
+ * An attribute. value points into the message. After isns_response_decode(), the length is either 0
+ * or valid for the tag.
+ */
 struct isns_attribute {
 	uint32_t tag;
 	uint32_t length;
 	const uint8_t *value;
 };
 
-/** What is left of a message's attributes. */
+/** The attributes of a message that have not been read yet. */
 struct isns_attributes {
 	const uint8_t *bytes;
 	size_t length;
 };
 
-/** Returns 0 or -ENOMEM. */
+/** Append bytes to @buffer. Returns 0 or -ENOMEM. */
 int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length, struct fault *fault);
 
 /**
- * isns_wire_receive - as isns_listener_receive(). Returns 1 when ->message is a whole response, which has a
- * status and lasts until the next call.
+ * isns_wire_receive - process received bytes, like isns_listener_receive().
+ *
+ * Returns 1 if ->message holds a complete response. The response has at least a status and is valid
+ * until the next call.
  */
 int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length, struct fault *fault);
 
-/** The operating attributes of the response, which come after its keys. 0, or -EPROTO: one of all is malformed. */
+/**
+ * Split the response into its key attributes and the operating attributes that follow them. Returns
+ * 0, or -EPROTO if any attribute is malformed.
+ */
 int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *keys,
 			 struct isns_attributes *operating, struct fault *fault);
 
-/** Of those that were decoded. False at the end. */
+/** Read the next attribute. Returns false at the end. */
 bool isns_attribute_next(struct isns_attributes *attributes, struct isns_attribute *out);
 
-/** The first with this tag and a value. */
+/** Find the first attribute with this tag and a non-empty value. */
 bool isns_attribute_find(struct isns_attributes attributes, uint32_t tag, struct isns_attribute *out);
 
-/** A message of one PDU becomes the output; the others add to it. @text NULL: the tag alone */
+/**
+ * isns_encode_begin() starts a single-PDU message in the output buffer, and the other functions
+ * append attributes to it. A NULL @text encodes the tag without a value.
+ */
 void isns_encode_begin(struct isns_wire *wire, uint16_t function, uint16_t flags, uint16_t transaction);
 void isns_encode_bytes(struct isns_wire *wire, uint32_t tag, const void *value, size_t length);
 void isns_encode_text(struct isns_wire *wire, uint32_t tag, const char *text);
 void isns_encode_number(struct isns_wire *wire, uint32_t tag, uint32_t number);
 
-/** "status 8 (source unauthorized)". Returns @text. */
+/** Format a status, as in "status 8 (source unauthorized)". Returns @text. */
 const char *isns_status_format(uint32_t status, char text[64]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One login, as its files share it: login.c moves bytes, login-steps.c decides. */
+/* Login state shared by login.c (I/O and timeouts) and login-steps.c (protocol decisions). */
 #pragma once
 
 #include "pathd/iscsi-login.h"
@@ -9,22 +9,22 @@
 #include "intake.h"
 #include "negotiate.h"
 
-/* Where the security stage stands. */
+/* Progress of the security stage. */
 enum login_auth_step {
 	LOGIN_AUTH_METHOD,    /* AuthMethod was offered */
 	LOGIN_AUTH_ALGORITHM, /* CHAP_A was offered */
-	LOGIN_AUTH_RESPONSE,  /* CHAP_N and CHAP_R were given */
-	LOGIN_AUTH_DONE,      /* nothing left to say in this stage */
+	LOGIN_AUTH_RESPONSE,  /* CHAP_N and CHAP_R were sent */
+	LOGIN_AUTH_DONE,      /* authentication is complete */
 };
 
 struct login_progress {
 	enum iscsi_stage stage;
 	enum login_auth_step step;
-	bool transit;                /* our last request asks for the next stage */
-	bool mutual_proven;          /* the target's CHAP_R was right */
-	bool offer_refused;          /* the target takes none of our CHAP algorithms */
-	bool answered;               /* a Login Response has come */
-	unsigned int requests;       /* sent or being sent */
+	bool transit;                /* our last request has the T bit */
+	bool mutual_proven;          /* the target's CHAP_R was correct */
+	bool offer_refused;          /* the target rejected all offered CHAP algorithms */
+	bool answered;               /* a Login Response has set the command window */
+	unsigned int requests;       /* requests sent or being sent */
 	uint64_t response_deadline_ms;
 	uint64_t login_deadline_ms;
 	uint16_t status;             /* class << 8 | detail */
@@ -40,14 +40,14 @@ struct iscsi_login {
 	struct iscsi_negotiated negotiated;
 	struct iscsi_login_redirect redirect;
 
-	/* From the target: one PDU, and the text of a C-bit sequence. */
+	/* Input: the current PDU, and the text of a C-bit sequence. */
 	struct intake intake;
 	size_t text_length;
 	char text[ISCSI_LOGIN_TEXT_MAX];
 
-	/* To the target: the text of a C-bit sequence, and the PDU on its way. */
+	/* Output: the text of a C-bit sequence, and the PDU being sent. */
 	struct iscsi_text_writer writer;
-	size_t told;          /* bytes of the writer's text that went into PDUs */
+	size_t told;          /* bytes of the writer's text already put into PDUs */
 	size_t output_length;
 	size_t output_sent;
 	char answer[ISCSI_LOGIN_TEXT_MAX];
@@ -58,16 +58,17 @@ struct iscsi_login {
 int login_begin(struct iscsi_login *login, struct fault *fault);
 
 /**
- * login_on_response - a whole Login Response came; its text is at the end of ->text.
- * Returns an iscsi_login_action (SEND: the writer's text is to be sent, all of it or the rest),
- * or a negative errno.
+ * login_on_response - process a complete Login Response, whose text is at the end of ->text.
+ *
+ * Returns an iscsi_login_action or a negative errno. ISCSI_LOGIN_SEND means that the unsent part of
+ * the writer's text must be sent.
  */
 int login_on_response(struct iscsi_login *login, const struct iscsi_login_response *response,
 		      struct fault *fault);
 
-/** login_on_status - the response has a status class other than 0. */
+/** login_on_status - process a response with a nonzero status class: a redirect or a failure. */
 int login_on_status(struct iscsi_login *login, const struct iscsi_login_response *response,
 		    struct fault *fault);
 
-/** What @code means for the next attempt, from the status and the step it came in. */
+/** Decide whether and when to retry after error @code, based on the status and the CHAP step. */
 enum iscsi_login_retry login_judge(const struct iscsi_login *login, int code);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Login status codes, what they mean for another attempt, and redirects. RFC 7143, 11.13.5. */
+/* Login status codes, their retry rules, and redirects. RFC 7143, 11.13.5. */
 #include <errno.h>
 #include <string.h>
 
@@ -41,7 +41,7 @@ static const struct status_row {
 	  "too many connections" },
 	{ 0x0207, -ECONNREFUSED, CAUSE_LOGIN_PARAMETER, ISCSI_LOGIN_RETRY_NEVER,
 	  "missing parameter" },
-	/* istgt says so of a session it does not know, where 0x020a is meant. */
+	/* istgt returns this instead of 0x020a for an unknown session. */
 	{ 0x0208, -ESTALE, CAUSE_LOGIN_NO_SESSION, ISCSI_LOGIN_RETRY_SOON,
 	  "connection cannot join the session" },
 	{ 0x0209, -ECONNREFUSED, CAUSE_LOGIN_PARAMETER, ISCSI_LOGIN_RETRY_NEVER,
@@ -73,7 +73,7 @@ const char *iscsi_login_status_text(uint16_t status)
 	return row ? row->text : "unknown status";
 }
 
-/* The address in the text of a redirecting response. */
+/* Find the TargetAddress in the text of a redirect response. */
 static int find_address(const struct iscsi_login *login, struct iscsi_address *address,
 			struct fault *fault)
 {
@@ -110,7 +110,10 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 	login->text_length += response->data_bytes;
 	if (status == REDIRECT_TEMPORARY || status == REDIRECT_PERMANENT) {
 		login->redirect.permanent = status == REDIRECT_PERMANENT;
-		/* From the moment the target took up CHAP: the cautious reading. */
+		/*
+		 * To be safe, treat the login as authenticated as soon as the target has chosen a
+		 * CHAP algorithm.
+		 */
 		login->redirect.authenticated = login->chap.algorithm != 0;
 		code = find_address(login, &login->redirect.address, fault);
 		return code < 0 ? code : ISCSI_LOGIN_REDIRECT;
@@ -119,7 +122,7 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 			     status, iscsi_login_status_text(status));
 }
 
-/* Would another CHAP_A offer help? Only where the choice of algorithm can have been the cause. */
+/* Return true if the choice of CHAP algorithm may have caused the failure. */
 static bool another_offer_may_help(const struct iscsi_login *login)
 {
 	const struct login_progress *progress = &login->progress;
@@ -128,7 +131,7 @@ static bool another_offer_may_help(const struct iscsi_login *login)
 		return true;
 	if (progress->stage != ISCSI_STAGE_SECURITY)
 		return false;
-	/* The former is tgt's answer to algorithms it does not know. */
+	/* tgt responds with INITIATOR_ERROR to algorithms that it does not know. */
 	if (progress->status != INITIATOR_ERROR && progress->status != AUTHENTICATION_FAILED)
 		return false;
 	return progress->step == LOGIN_AUTH_ALGORITHM ||
@@ -147,7 +150,7 @@ enum iscsi_login_retry login_judge(const struct iscsi_login *login, int code)
 	if (login->progress.status != 0 && code != -EPROTO)
 		return row ? row->retry : code == -EREMOTEIO ? ISCSI_LOGIN_RETRY_SOON :
 							       ISCSI_LOGIN_RETRY_NEVER;
-	/* A target that talks nonsense may be one that is starting. */
+	/* A target that violates the protocol may still be starting up. */
 	if (code == -EPROTO || code == -ELOOP || code == -EMSGSIZE)
 		return ISCSI_LOGIN_RETRY_LATER;
 	return ISCSI_LOGIN_RETRY_NEVER;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The stages of a login: what we say, what we make of the answers. RFC 7143, 6.3. */
+/* The login stages: builds the text of the requests and interprets the responses. RFC 7143, 6.3. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,10 +12,10 @@
 
 #define BIT(id) (UINT64_C(1) << (id))
 
-/* Our limit: pairs of one sequence that pathd does not know; each is compared with all others. */
+/* Our limit for unknown keys per text sequence, because their duplicate check is quadratic. */
 #define UNKNOWN_KEYS_MAX 128
 
-/* What one sequence of the target's text says, beside what the negotiation takes. */
+/* The keys of one text sequence from the target, other than the operational ones. */
 struct reading {
 	uint64_t seen; /* mask of 1 << iscsi_key_id */
 	size_t unknown;
@@ -57,15 +57,15 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 		login->progress.transit = true;
 		return iscsi_text_write(&login->writer, fault, "AuthMethod", "None");
 	}
-	/* Nothing to prove: one exchange is enough. */
+	/* Without authentication, skip the security stage, which saves a round trip. */
 	login->progress.stage = ISCSI_STAGE_OPERATIONAL;
 	login->progress.transit = true;
 	return negotiation_write_offer(&login->negotiation, &login->writer, fault);
 }
 
-/* ---- reading a sequence ---- */
+/* ---- parsing a text sequence ---- */
 
-/* Every key at most once in a sequence; those not in the table are compared one by one. */
+/* A key may appear only once per sequence. Unknown keys are compared with every earlier key. */
 static int check_duplicate(const struct iscsi_login *login, const struct reading *reading,
 			   const struct iscsi_text_pair *pair, struct fault *fault)
 {
@@ -102,7 +102,10 @@ static int take_unknown(struct iscsi_login *login, struct reading *reading,
 	return iscsi_text_write(&login->writer, fault, key, "NotUnderstood");
 }
 
-/* Keys that are declared, and those of CHAP. Returns 1 if it was one of them, 0 if not. */
+/*
+ * Handle the declarative and authentication keys. Returns 1 if @pair is one of them, 0 if it is
+ * not, or -EPROTO.
+ */
 static int take_text(struct iscsi_login *login, struct reading *reading,
 		     const struct iscsi_text_pair *pair, struct fault *fault)
 {
@@ -139,7 +142,7 @@ static int take_text(struct iscsi_login *login, struct reading *reading,
 		login->negotiated.portal_group = (uint16_t)number;
 		return 1;
 	default:
-		/* Other texts (TargetName, TargetAddress, X#NodeArchitecture) say nothing here. */
+		/* Ignore the other text keys (TargetName, TargetAddress, X#NodeArchitecture). */
 		return pair->known->type == ISCSI_KEY_TEXT &&
 		       !(pair->known->uses & ISCSI_KEY_OBSOLETE);
 	}
@@ -159,7 +162,7 @@ static int take_pair(struct iscsi_login *login, struct reading *reading,
 		return take_unknown(login, reading, pair, fault);
 	if (!(key->uses & ISCSI_KEY_REPEATS))
 		reading->seen |= BIT(key->id);
-	/* "InitiatorAlias=NotUnderstood" and the like are answers, hence legal. */
+	/* A response such as "InitiatorAlias=NotUnderstood" is valid for an initiator's key. */
 	if (key->uses & ISCSI_KEY_INITIATOR_ONLY)
 		return iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE ? 0 :
 			       fault_set(fault, -EPROTO, "target sent %s, an initiator's key",
@@ -196,7 +199,7 @@ static int on_auth_method(struct iscsi_login *login, const struct reading *readi
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 
 	if (!reading->auth_method)
-		return 0; /* it has not made up its mind: the request limit counts */
+		return 0; /* no choice yet; the request limit bounds the wait */
 	if (strcmp(reading->auth_method, "CHAP") == 0 && methods & ISCSI_AUTH_CHAP) {
 		login->progress.step = LOGIN_AUTH_ALGORITHM;
 		return iscsi_chap_write_offer(&login->chap, &login->writer, fault);
@@ -238,7 +241,10 @@ static int on_verdict(struct iscsi_login *login, const struct reading *reading, 
 {
 	int result;
 
-	/* Nothing yet; but a target that moves on has had its last word. */
+	/*
+	 * Wait for the target's CHAP keys, unless it leaves the stage and so cannot send them
+	 * later.
+	 */
 	if (!reading->chap_n && !reading->chap_r && !transit)
 		return 0;
 	result = iscsi_chap_verify(&login->chap, reading->chap_n, reading->chap_r, fault);
@@ -249,7 +255,7 @@ static int on_verdict(struct iscsi_login *login, const struct reading *reading, 
 	return 0;
 }
 
-/* CHAP and AuthMethod keys belong to one step each. */
+/* AuthMethod and each CHAP key are valid in only one step. */
 static int check_step(const struct iscsi_login *login, const struct reading *reading,
 		      struct fault *fault)
 {
@@ -286,7 +292,7 @@ static int on_security(struct iscsi_login *login, const struct reading *reading,
 
 /* ---- stages ---- */
 
-/* T and the stages of a response against our request. */
+/* Check the version, the T bit and the stages of a response against our request. */
 static int check_stage(const struct iscsi_login *login, const struct iscsi_login_response *response,
 		       struct fault *fault)
 {
@@ -347,7 +353,10 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 	if (result < 0)
 		return result;
 	if (was_more) {
-		/* We are in the middle of a sequence: it only says "go on". RFC 7143, 6.2. */
+		/*
+		 * Our text is incomplete, so the target may only send an empty response. RFC 7143,
+		 * 6.2.
+		 */
 		if (response->data_bytes > 0 || response->transit || response->more)
 			return fault_set(fault, -EPROTO, "target spoke before our text was complete");
 		return ISCSI_LOGIN_SEND;
@@ -355,7 +364,7 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 	login->writer.length = 0;
 	login->told = 0;
 	if (response->more)
-		return ISCSI_LOGIN_SEND; /* empty: "go on" */
+		return ISCSI_LOGIN_SEND; /* an empty request asks for the rest */
 	result = read_sequence(login, &reading, fault);
 	if (result == 0 && login->progress.stage == ISCSI_STAGE_SECURITY)
 		result = on_security(login, &reading, response->transit, fault);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The bytes and the clock of a login; what they mean is login-steps.c. RFC 7143, 6.3. */
+/* I/O and timeouts of a login. The protocol decisions are in login-steps.c. RFC 7143, 6.3. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 #include "login-internal.h"
 
-/* One at a time on a connection that carries nothing else. */
+/* A fixed ITT is enough, because the login is the only task on its connection. */
 #define LOGIN_TASK_TAG 1
 #define TIMEOUT_MAX_MS 600000
 
@@ -18,7 +18,7 @@ struct iscsi_login *iscsi_login_new(void)
 {
 	struct iscsi_login *login = malloc(sizeof(*login));
 
-	/* The buffers stay untouched: most logins need a page of each. */
+	/* Do not zero the buffers: most logins touch only one page of each. */
 	if (login)
 		memset(login, 0, offsetof(struct iscsi_login, text));
 	return login;
@@ -46,7 +46,10 @@ static int fail(struct iscsi_login *login, int code)
 	return code;
 }
 
-/* The next piece of the writer's text as a Login Request. Emits C only past one PDU. */
+/*
+ * Build a Login Request from the next part of the writer's text. The C bit is set only if the rest
+ * does not fit in one PDU.
+ */
 static int send_request(struct iscsi_login *login, uint64_t now_ms, struct fault *fault)
 {
 	const struct iscsi_login_config *config = &login->config;
@@ -179,7 +182,7 @@ size_t iscsi_login_want(const struct iscsi_login *login)
 	return login->state == ISCSI_LOGIN_STATE_RECEIVING ? intake_want(&login->intake) : 0;
 }
 
-/* The header is in: judge its lengths and say where the text goes. */
+/* Validate a received header and set the destination of its text. */
 static int on_header(struct iscsi_login *login, struct fault *fault)
 {
 	struct iscsi_frame frame;
@@ -196,7 +199,7 @@ static int on_header(struct iscsi_login *login, struct fault *fault)
 				  (uint8_t *)login->text + login->text_length);
 }
 
-/* What must be the same in all PDUs of a login. RFC 7143, 11.13. */
+/* The ITT and the ISID must be the same in all PDUs of a login. RFC 7143, 11.13. */
 static int check_identity(const struct iscsi_login *login,
 			  const struct iscsi_login_response *response, struct fault *fault)
 {
@@ -208,12 +211,12 @@ static int check_identity(const struct iscsi_login *login,
 	return 0;
 }
 
-/* Numbers only grow; a window that cannot be is no update. RFC 7143, 4.2.2.1. */
+/* ExpCmdSN and MaxCmdSN only increase, and an invalid window is ignored. RFC 7143, 4.2.2.1. */
 static void take_numbers(struct iscsi_login *login, const struct iscsi_login_response *response)
 {
 	struct iscsi_numbers *numbers = &login->negotiated.numbers;
 
-	/* Not compared with the last one: nothing of a login can be replayed or lost over TCP. */
+	/* StatSN is not checked for gaps, because TCP neither loses nor replays login PDUs. */
 	numbers->exp_stat_sn = response->stat_sn + 1;
 	if (serial_less(response->max_cmd_sn, response->exp_cmd_sn - 1))
 		return;
@@ -231,7 +234,10 @@ static int on_whole(struct iscsi_login *login, uint64_t now_ms, struct fault *fa
 
 	if (iscsi_login_response_decode(&response, login->intake.bhs, fault) < 0)
 		return -EPROTO;
-	/* A refusal need not say whom it is for: tgt's have no ISID. */
+	/*
+	 * Handle a failure before checking the ISID, because tgt omits the ISID when it rejects a
+	 * login.
+	 */
 	if (response.status_class != 0)
 		return login_on_status(login, &response, fault);
 	if (check_identity(login, &response, fault) < 0)

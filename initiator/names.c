@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Node names and portal addresses: checked, folded, defaulted. */
+/* Validation, case folding and generation of iSCSI node names. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #include "pathd/iscsi-name.h"
 
-/* The C locale's rules whatever the process has set: names are bytes on the wire. */
+/* Convert to lower case independently of the locale, because names are compared as bytes. */
 static char fold(char c)
 {
 	return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
@@ -41,10 +41,10 @@ static int bad_character(char c, size_t position, struct fault *fault)
 			 "(a-z, 0-9, '-', '.', ':')", (unsigned char)c, position + 1);
 }
 
-/* Whose name it is. */
+/* The type of node that a name belongs to. */
 enum node { INITIATOR, TARGET };
 
-/* eui. and naa. names: nothing but hex digits, of exactly these lengths. */
+/* An eui. name has exactly 16 hex digits, and an naa. name has 16 or 32. */
 static int check_hex(const char *text, size_t length, bool long_allowed, struct fault *fault)
 {
 	const size_t digits = length - 4;
@@ -114,7 +114,9 @@ static int fold_name(const char *text, enum node node, char out[ISCSI_NAME_SIZE]
 		return check(text, node, fault);
 	for (size_t i = 0; i <= length; i++)
 		folded[i] = fold(text[i]);
-	/* Hexadecimal digits stay as they are: targets compare bytes, and use either case. */
+	/*
+	 * Keep the case of hex digits, because targets use either case and compare names bytewise.
+	 */
 	if (strncmp(folded, "eui.", 4) == 0 || strncmp(folded, "naa.", 4) == 0)
 		memcpy(folded + 4, text + 4, length - 4);
 	result = check(folded, node, fault);
@@ -133,7 +135,7 @@ int iscsi_target_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault 
 	return fold_name(text, TARGET, out, fault);
 }
 
-/* What people call a network that has no name in the world: two hosts there can have one name. */
+/* Return true if @domain is not globally unique, so that two hosts in it can have the same name. */
 static bool belongs_to_nobody(const char *domain)
 {
 	static const char *const names[] = { "localdomain", "local", "internal", "intranet",
@@ -149,7 +151,7 @@ static bool belongs_to_nobody(const char *domain)
 	return false;
 }
 
-/* com.example of example.com */
+/* Write the labels of @domain in reverse order: "example.com" becomes "com.example:". */
 static size_t put_reversed(const char *domain, char *out)
 {
 	const char *end = domain + strlen(domain);

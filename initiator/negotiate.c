@@ -13,7 +13,7 @@
 
 #define BIT(id) (UINT64_C(1) << (id))
 
-/* Words of the two digest rows. */
+/* Indexes into the words of the HeaderDigest and DataDigest table entries. */
 enum { DIGEST_NONE, DIGEST_CRC32C };
 
 static const struct {
@@ -85,7 +85,7 @@ static void propose(struct negotiation *negotiation, enum iscsi_key_id id, uint3
 		return;
 	negotiation->offered |= BIT(id);
 	negotiation->ours[id] = value;
-	/* As if a silent target had answered with the default. */
+	/* If the target does not respond to the key, assume that it has the default value. */
 	if (key->combine)
 		negotiation->result[id] = key->combine(value, key->fallback);
 }
@@ -93,7 +93,7 @@ static void propose(struct negotiation *negotiation, enum iscsi_key_id id, uint3
 void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer *offer,
 		       bool discovery, bool leading)
 {
-	/* A discovery session is too short for digests. */
+	/* A discovery session is too short-lived to need digests. */
 	const enum iscsi_digest_offer header =
 		discovery ? ISCSI_DIGEST_OFFER_NONE : offer->header_digest;
 	const enum iscsi_digest_offer data = discovery ? ISCSI_DIGEST_OFFER_NONE :
@@ -107,7 +107,10 @@ void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer
 	};
 	for (enum iscsi_key_id id = 0; id < ISCSI_KEY_COUNT; id++)
 		negotiation->result[id] = iscsi_key(id)->fallback;
-	/* The value of a digest key is the offer as a whole; see negotiation_write_offer(). */
+	/*
+	 * For a digest key, the value is an index into digest_offers; see
+	 * negotiation_write_offer().
+	 */
 	propose(negotiation, ISCSI_KEY_HEADER_DIGEST, header);
 	propose(negotiation, ISCSI_KEY_DATA_DIGEST, data);
 	propose(negotiation, ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH,
@@ -145,7 +148,7 @@ int negotiation_write_offer(const struct negotiation *negotiation, struct iscsi_
 	return result;
 }
 
-/* The words of a list that we proposed, or would take. */
+/* Return the mask of the list values that we offered or would accept. */
 static unsigned int our_words(const struct negotiation *negotiation, enum iscsi_key_id id)
 {
 	if (id == ISCSI_KEY_HEADER_DIGEST)
@@ -165,7 +168,7 @@ static int take_answer(struct negotiation *negotiation, const struct iscsi_key *
 {
 	uint32_t value;
 
-	/* Not understood, irrelevant, rejected: as if not answered. RFC 7143, 6.2. */
+	/* Treat NotUnderstood, Irrelevant and Reject like a missing response. RFC 7143, 6.2. */
 	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
 		return 0;
 	if (iscsi_key_read(key, text, &value, fault) < 0)
@@ -183,7 +186,7 @@ static int take_answer(struct negotiation *negotiation, const struct iscsi_key *
 	return 0;
 }
 
-/* The target speaks of what we left at its default. */
+/* Respond to the target's proposal for a key that we did not offer. */
 static int answer_proposal(struct negotiation *negotiation, const struct iscsi_key *key,
 			   const char *text, struct iscsi_text_writer *writer, struct fault *fault)
 {
@@ -219,7 +222,7 @@ int negotiation_take(struct negotiation *negotiation, const struct iscsi_text_pa
 	if (negotiation->settled & BIT(key->id) && !declared)
 		return fault_set(fault, -EPROTO, "target negotiates %s a second time", key->name);
 	negotiation->settled |= BIT(key->id);
-	if (declared) /* each side tells its own: no answer, nothing to agree on */
+	if (declared) /* declarations need no response */
 		return iscsi_key_read(key, pair->value, &negotiation->result[key->id], fault);
 	if (negotiation->offered & BIT(key->id))
 		return take_answer(negotiation, key, pair->value, fault);
@@ -246,7 +249,7 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 			negotiation->ours[ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH],
 		.max_send_data_segment_length = result[ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH],
 		.max_burst_length = result[ISCSI_KEY_MAX_BURST_LENGTH],
-		/* Some targets lower MaxBurstLength and forget the other. RFC 7143, 13.14. */
+		/* Some targets lower MaxBurstLength but not FirstBurstLength. RFC 7143, 13.14. */
 		.first_burst_length = MIN_OF(result[ISCSI_KEY_FIRST_BURST_LENGTH],
 					     result[ISCSI_KEY_MAX_BURST_LENGTH]),
 		.max_outstanding_r2t = (uint16_t)result[ISCSI_KEY_MAX_OUTSTANDING_R2T],

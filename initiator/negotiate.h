@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The operational stage: what we proposed, what the target made of it, what is in force. */
+/* Negotiation of the operational keys: our offers, the target's responses and the results. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,37 +12,46 @@ struct iscsi_offer;
 struct iscsi_parameters;
 
 struct negotiation {
-	bool discovery;  /* keys of normal sessions are irrelevant */
-	bool leading;    /* false: a further connection, session-wide keys are settled */
+	bool discovery;  /* keys for normal sessions are irrelevant */
+	bool leading;    /* false: an additional connection, so session-wide keys are fixed */
 	uint64_t offered; /* mask of 1 << iscsi_key_id */
-	uint64_t settled; /* those the target has spoken of */
-	unsigned int header_digests; /* mask of 1 << word that our offer admits */
+	uint64_t settled; /* mask of the keys that the target has sent */
+	unsigned int header_digests; /* mask of 1 << word that our offer allows */
 	unsigned int data_digests;
 	uint32_t ours[ISCSI_KEY_COUNT];   /* valid if offered */
-	uint32_t result[ISCSI_KEY_COUNT]; /* in force; until settled from the fallback */
+	uint32_t result[ISCSI_KEY_COUNT]; /* value in effect; based on the default until settled */
 };
 
-/** negotiation_check - is @offer within RFC 7143? Returns 0 or -EINVAL naming range and value. */
+/**
+ * negotiation_check - check @offer against the ranges of RFC 7143.
+ *
+ * Returns 0, or -EINVAL with the value and its range in @fault.
+ */
 int negotiation_check(const struct iscsi_offer *offer, struct fault *fault);
 
-/** @offer must have passed negotiation_check(). */
+/** Initialize a negotiation. @offer must have passed negotiation_check(). */
 void negotiation_start(struct negotiation *negotiation, const struct iscsi_offer *offer,
 		       bool discovery, bool leading);
 
-/** Appends everything we propose. Returns 0 or -EMSGSIZE. */
+/** Append all offered keys to @writer. Returns 0 or -EMSGSIZE. */
 int negotiation_write_offer(const struct negotiation *negotiation, struct iscsi_text_writer *writer,
 			    struct fault *fault);
 
 /**
- * negotiation_take - an answer of the target, or a proposal of its own; then the answer to that
- * is appended.
- * @pair: ->known is set, not a text key unless obsolete
+ * negotiation_handle_key - process the target's response to an offer, or its own proposal.
+ * @pair: ->known must be set, and must not be a text key unless it is obsolete
+ *
+ * The response to a proposal is appended to @writer.
  *
  * Returns 0, -EPROTO or -EMSGSIZE.
  */
 int negotiation_take(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
 		     struct iscsi_text_writer *writer, struct fault *fault);
 
-/** negotiation_finish - what is in force. Returns 0, or -EPROTO if we cannot live with it. */
+/**
+ * negotiation_finish - get the negotiated parameters.
+ *
+ * Returns 0, or -EPROTO if the target did not agree to the required digests.
+ */
 int negotiation_finish(const struct negotiation *negotiation, struct iscsi_parameters *out,
 		       struct fault *fault);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The SCSI Command's BHS, inline: one per I/O, so the struct should never reach memory. */
+/*
+ * Encoder for the BHS of a SCSI Command. It runs for every I/O and is inline so that the compiler
+ * can keep the struct in registers.
+ */
 #pragma once
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The PDUs a target sends. Nothing here believes a byte. RFC 7143, section 11. */
+/* Decoders for the PDUs that a target sends. All input is untrusted. RFC 7143, section 11. */
 #include <errno.h>
 
 #include "base/bytes.h"
@@ -31,7 +31,7 @@ int iscsi_nop_in_decode(struct iscsi_nop_in *pdu, const uint8_t *bhs, struct fau
 
 	if (result < 0)
 		return result;
-	/* The echo of a ping asks for nothing. RFC 7143, 11.19. */
+	/* The reply to a ping must not request another reply. RFC 7143, 11.19. */
 	if (itt != ISCSI_TAG_NONE && ttt != ISCSI_TAG_NONE)
 		return fault_set(fault, -EPROTO,
 				 "target sent a NOP-In with both tags, 0x%08x and 0x%08x", itt, ttt);
@@ -45,7 +45,7 @@ int iscsi_nop_in_decode(struct iscsi_nop_in *pdu, const uint8_t *bhs, struct fau
 	return 0;
 }
 
-/* A count without its flag is reserved, hence ignored. */
+/* If neither flag is set, the residual count is reserved and is ignored. */
 static int decode_residual(struct iscsi_residual *residual, unsigned int flags, unsigned int over,
 			   unsigned int under, uint32_t count, struct fault *fault)
 {

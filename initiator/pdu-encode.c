@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The PDUs an initiator sends, as 48 bytes and more. RFC 7143, section 11. */
+/* Encoders for the headers of the PDUs that an initiator sends. RFC 7143, section 11. */
 #include <assert.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@
 #define AHS_EXTENDED_CDB 1
 #define AHS_BIDI_READ	 2
 
-/** Zeroes, opcode, data length, ITT: at the same place in every PDU. */
+/** Zero the BHS and set the fields that all PDUs share: opcode, F bit, data length and ITT. */
 static void begin(uint8_t *bhs, enum iscsi_opcode opcode, bool immediate, uint32_t data_bytes,
 		  uint32_t itt)
 {
@@ -35,7 +35,7 @@ void iscsi_nop_out_encode(uint8_t *bhs, const struct iscsi_nop_out *pdu)
 	put_be32(bhs + 28, pdu->exp_stat_sn);
 }
 
-/* AHSLength counts what follows the type byte, without padding. RFC 7143, 11.2.2.1. */
+/* AHSLength is the number of bytes after the type byte, without padding. RFC 7143, 11.2.2.1. */
 static size_t put_extended_cdb(uint8_t *ahs, const uint8_t *rest, uint32_t rest_bytes)
 {
 	const uint32_t padding = pad4(rest_bytes);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What all PDUs share: lengths, names, sense in a data segment. */
+/* Helpers for all PDU types: segment lengths, opcode names, and locating sense data. */
 #include <errno.h>
 
 #include "base/bytes.h"

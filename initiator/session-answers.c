@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What each PDU of the target means. The bytes were collected by session-receive.c. */
+/* Handlers for the PDUs that the target sends, after session-receive.c has assembled them. */
 #include <errno.h>
 
 #include "session-state.h"
 
 /* ---- headers ---- */
 
-/* A gap is a lost response; level 0 cannot ask for it again. RFC 7143, 7.1.4. */
+/*
+ * A gap in StatSN means that a response was lost, and error recovery level 0 cannot request it
+ * again. RFC 7143, 7.1.4.
+ */
 static inline int advance_stat_sn(struct numbers *numbers, uint32_t stat_sn, struct fault *fault)
 {
 	if (UNLIKELY(stat_sn != numbers->exp_stat_sn))
@@ -16,7 +19,7 @@ static inline int advance_stat_sn(struct numbers *numbers, uint32_t stat_sn, str
 	return 0;
 }
 
-/* The task a response is about: outstanding, and the target can know it. */
+/* Find the task that a response refers to. It must be outstanding and at least partly sent. */
 static inline struct slot *find_task(const struct iscsi_session *session, uint32_t itt,
 				     enum iscsi_opcode opcode, struct fault *fault)
 {
@@ -68,11 +71,11 @@ int session_explain_data_in(const struct iscsi_session *session, const uint8_t *
 	result = check_data_in(slot, &pdu, fault);
 	if (result == 0)
 		result = advance_stat_sn(&numbers, pdu.stat_sn, fault);
-	/* Whatever it was: what was refused is never taken. */
+	/* The fast path has rejected this PDU, so fail even if no check here found the reason. */
 	return result < 0 ? result : fault_set(fault, -EPROTO, "target sent a wrong Data-In");
 }
 
-/* StatSN of a PDU that does not advance it: it may not be ahead. */
+/* Check the StatSN of a PDU that does not advance it. It must not be ahead of ExpStatSN. */
 static int check_next_stat_sn(const struct numbers *numbers, uint32_t stat_sn, struct fault *fault)
 {
 	if (serial_less(numbers->exp_stat_sn, stat_sn))
@@ -126,7 +129,7 @@ int session_set_status(const struct slot *slot, uint8_t status,
 	if (UNLIKELY(slot->flags & SLOT_DAMAGED))
 		task->outcome = ISCSI_OUTCOME_DATA_DIGEST;
 	else if (UNLIKELY(status == STATUS_GOOD && (slot->bursts > 0 || slot->ring_entries > 0)))
-		task->outcome = ISCSI_OUTCOME_DATA_MISSING; /* it cannot have all that is written */
+		task->outcome = ISCSI_OUTCOME_DATA_MISSING; /* write data is still unsent */
 	else if (UNLIKELY((slot->flags & SLOT_READ) && status == STATUS_GOOD &&
 			  transfer->done_bytes < wanted))
 		task->outcome = ISCSI_OUTCOME_DATA_MISSING;
@@ -140,7 +143,7 @@ static void set_sense(const struct input *input, const uint8_t **sense, uint32_t
 	*sense_bytes = (uint32_t)MIN_OF(length, (size_t)SENSE_BYTES_MAX);
 }
 
-/* ExpDataSN is not compared: lost data shows in the byte count, and targets get it wrong. */
+/* ExpDataSN is not checked: the byte count reveals lost data, and some targets set it wrongly. */
 static int on_scsi_response(struct iscsi_session *session, struct iscsi_event *event,
 			    struct fault *fault)
 {
@@ -164,7 +167,10 @@ static int on_scsi_response(struct iscsi_session *session, struct iscsi_event *e
 	return 0;
 }
 
-/* RFC 7143, 11.8: R2Ts of a task come in order, and ask for each byte once (level 0). */
+/*
+ * At error recovery level 0, the R2Ts of a task arrive in order and request each byte only once.
+ * RFC 7143, 11.8.
+ */
 static int check_r2t(const struct iscsi_session *session, const struct slot *slot,
 		     const struct iscsi_r2t *pdu, struct fault *fault)
 {
@@ -215,7 +221,7 @@ static int on_r2t(struct iscsi_session *session, struct fault *fault)
 	return 0;
 }
 
-/* ---- the rest ---- */
+/* ---- other PDUs ---- */
 
 static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event,
 		     struct fault *fault)
@@ -236,7 +242,7 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event,
 	return 0;
 }
 
-/* Not one byte of the request with this tag has gone to the socket. */
+/* Return true if the control request with this ITT is queued and no byte of it has been sent. */
 static bool is_unsent(const struct ring *ring, uint32_t itt)
 {
 	for (uint32_t at = ring->head + (ring->head_sent > 0); at != ring->tail; at++) {
@@ -257,11 +263,14 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 
 	if (result < 0)
 		return result;
-	/* Tasks that it would end may be unsent too, and would go out after their end. */
+	/*
+	 * Reject a response to an unsent request. The tasks that it would abort may be unsent too,
+	 * and would then be sent after they had been reported as complete.
+	 */
 	if ((pdu.itt & 0xffff) != ITT_MANAGEMENT || is_unsent(&session->ring, pdu.itt))
 		return fault_set(fault, -EPROTO,
 				 "target answered task management 0x%08x that was not sent", pdu.itt);
-	/* An answer to one that we gave up comes too late to mean anything. */
+	/* Ignore a late response to a request that has already timed out. */
 	if (!request->out || pdu.itt != request->itt)
 		return 0;
 	session_end_management(session, true, pdu.answer, event);
@@ -315,7 +324,9 @@ static int on_rejected_command(struct iscsi_session *session, uint32_t itt, uint
 {
 	struct slot *slot = slot_find(session, itt);
 
-	/* Rejected after its end, or never ours: the StatSN was counted, nothing else matters. */
+	/*
+	 * The task has already completed or never existed. StatSN has been advanced, so ignore it.
+	 */
 	if (!slot || (slot->flags & (SLOT_SENT | SLOT_DEFERRED)) != SLOT_SENT)
 		return 0;
 	event->task = (struct iscsi_task_result){
@@ -327,8 +338,9 @@ static int on_rejected_command(struct iscsi_session *session, uint32_t itt, uint
 }
 
 /*
- * A rejected command has no other answer. A rejected Data-Out ends its task by a response of its
- * own, so it is only reported. RFC 7143, 7.3 and 11.17.
+ * A rejected command gets no other response, so the Reject completes it. After a rejected Data-Out
+ * the target sends a separate response for the task, so that Reject is only reported. RFC 7143, 7.3
+ * and 11.17.
  */
 static int on_reject(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault)
 {

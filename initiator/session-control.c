@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Requests that are no SCSI commands: pings, task management, logout. All are immediate. */
+/*
+ * Requests other than SCSI commands: pings, task management and logout. All of them are sent as
+ * immediate PDUs.
+ */
 #include <assert.h>
 #include <errno.h>
 
 #include "session-state.h"
 
-/* Unsent pings, logouts and managements; more wait outside the ring. */
+/*
+ * Limit for unsent control PDUs in the ring. Further task management requests wait in their queue.
+ */
 #define CONTROL_ENTRIES_USED_MAX (CONTROL_ENTRIES - ANSWERS_QUEUED - 2)
 
 static uint32_t next_itt(struct iscsi_session *session, uint32_t low)
@@ -15,7 +20,7 @@ static uint32_t next_itt(struct iscsi_session *session, uint32_t low)
 
 static uint8_t *append_control(struct iscsi_session *session)
 {
-	session->silence.next_ms = 0; /* the next tick sets its deadline */
+	session->silence.next_ms = 0; /* force a tick, which sets the request's deadline */
 	return ring_append(&session->ring, ENTRY_CONTROL, NO_SLOT, ISCSI_BHS_BYTES)->header;
 }
 
@@ -113,7 +118,10 @@ bool session_has_management(const struct iscsi_session *session)
 	       session->ring.entries[ENTRY_CONTROL] < CONTROL_ENTRIES_USED_MAX;
 }
 
-/* Resets first: they end tasks that are waiting for their abort. */
+/*
+ * Dequeue the next task management request and return its RefCmdSN. Resets go before aborts,
+ * because a reset also terminates the tasks that are waiting to be aborted.
+ */
 static uint32_t take_management(struct iscsi_session *session, struct management *now)
 {
 	struct managements *managements = &session->managements;
@@ -165,7 +173,7 @@ static void end_abort(struct iscsi_session *session, bool aborted,
 {
 	struct slot *slot = slot_find(session, session->managements.now.task);
 
-	/* Its status came first: the task is over, and nobody waits for this answer. */
+	/* The task completed before the abort did, so there is nothing to report. */
 	if (!slot || (slot->flags & SLOT_DEFERRED))
 		return;
 	slot->flags &= (uint16_t)~SLOT_ABORTING;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The caller's buffers, and the data that goes out of them: bursts become Data-Out PDUs. */
+/* Access to a task's buffers, and the queue of write bursts, which are split into Data-Out PDUs. */
 #include <assert.h>
 
 #include "session-state.h"
@@ -122,7 +122,10 @@ void bursts_withdraw(struct iscsi_session *session, struct slot *slot)
 	slot->bursts = slot->r2ts = 0;
 }
 
-/* The next PDU of a burst; RFC 7143, 11.7: F on the last, DataSN from 0 in each burst. */
+/*
+ * Queue the next Data-Out PDU of a burst. The last one has the F bit, and DataSN starts at 0 in
+ * each burst. RFC 7143, 11.7.
+ */
 static void append_data_out(struct iscsi_session *session, struct burst *burst)
 {
 	struct slot *slot = &session->slots[burst->slot];

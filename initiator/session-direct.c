@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Large read data, received at its place instead of being copied there. */
+/* Zero-copy receive: large Data-In segments are read directly into the task's buffers. */
 #include <assert.h>
 
 #include "session-state.h"

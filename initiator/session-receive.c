@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The receive side: a stream of bytes, cut anywhere, becomes whole PDUs. */
+/* The receive side of a session: assembles PDUs from a byte stream that may be split anywhere. */
 #include <assert.h>
 #include <errno.h>
 
 #include "session-state.h"
 
-/** The bytes at hand. */
+/** The received bytes that have not been consumed yet. */
 struct stream {
 	const uint8_t *next;
 	const uint8_t *end;
@@ -16,7 +16,7 @@ static inline size_t available(const struct stream *stream)
 	return (size_t)(stream->end - stream->next);
 }
 
-/* Collect until @have reaches @want; true when it does. */
+/* Copy bytes to @buffer until *have reaches @want. Returns true once it has. */
 static bool collect(struct stream *stream, uint8_t *buffer, uint32_t *have, uint32_t want)
 {
 	const size_t now = MIN_OF(available(stream), (size_t)(want - *have));
@@ -27,16 +27,16 @@ static bool collect(struct stream *stream, uint8_t *buffer, uint32_t *have, uint
 	return *have == want;
 }
 
-/* The steps return 1: go on, 0: more bytes are needed, or a negative errno. */
+/* The step functions return 1 to continue, 0 if more bytes are needed, or a negative errno. */
 
-/* ---- Data-In: nearly all bytes of a session come this way ---- */
+/* ---- Data-In: the hot path, which carries nearly all received bytes ---- */
 
 #define FINAL	   0x80 /* byte 1 */
 #define OVERFLOW   0x04
 #define UNDERFLOW  0x02
 #define HAS_STATUS 0x01
 
-/* All checks of a Data-In at once; why it failed is session_explain_data_in()'s business. */
+/* Fast validation of a Data-In header. If it fails, session_data_in_error() finds the reason. */
 static inline bool acceptable(const struct iscsi_session *session, const struct slot *slot,
 			      const uint8_t *bhs, uint32_t bytes)
 {
@@ -85,7 +85,9 @@ static inline void place_read_data(struct iscsi_session *session, const uint8_t 
 	slot_placed(session, slot, length);
 }
 
-/* All data, GOOD or not, nothing odd: the result of nearly every read. */
+/*
+ * The common case for a read, with any status: all data arrived, without residual or digest error.
+ */
 static inline bool is_plain(const struct input *input, const struct slot *slot)
 {
 	return !(input->flags & (OVERFLOW | UNDERFLOW)) && !(slot->flags & SLOT_DAMAGED) &&
@@ -141,7 +143,9 @@ static inline int end_pdu(struct iscsi_session *session, struct iscsi_event *eve
 	return UNLIKELY(result < 0) ? result : 1;
 }
 
-/* The header with its digest is good: whose data follows? */
+/*
+ * The header is complete and its digest is verified. Process it and prepare for its data segment.
+ */
 static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 			     struct iscsi_event *event, struct fault *fault)
 {
@@ -170,7 +174,10 @@ static int wrong_header_digest(struct fault *fault)
 	return fault_set(fault, -EBADMSG, "a header from the target has a wrong digest");
 }
 
-/* The lengths are believed only with a good digest, or without one; but AHS must be passed. */
+/*
+ * Decode the opcode and data length. If header digests are enabled, call this only after the digest
+ * has been verified. Only the AHS length is used before that, to find the digest.
+ */
 static inline int begin_header(struct iscsi_session *session, const uint8_t *bhs,
 			       struct fault *fault)
 {
@@ -186,7 +193,7 @@ static inline int begin_header(struct iscsi_session *session, const uint8_t *bhs
 				  fault);
 }
 
-/* The common case: the whole header is here, without AHS. */
+/* Fast path: the whole header is available and has no AHS. */
 static int take_whole_header(struct iscsi_session *session, struct stream *stream,
 			     struct iscsi_event *event, struct fault *fault)
 {
@@ -214,7 +221,7 @@ static int take_header(struct iscsi_session *session, struct stream *stream, str
 	if (session->agreed.header_digest)
 		input->running = iscsi_digest_extend(ISCSI_DIGEST_BEGIN, input->header,
 						     ISCSI_BHS_BYTES);
-	/* With a digest its lengths are not yet trusted, but nothing is done by them either. */
+	/* The AHS length is not yet verified by the digest, but it is only used to skip bytes. */
 	input->ahs_left = input->header[4] * 4U;
 	input->have_bytes = 0;
 	input->phase = INPUT_AHS;
@@ -238,7 +245,7 @@ static int begin_pdu(struct iscsi_session *session, struct stream *stream,
 	return 1;
 }
 
-/* No AHS is defined that a target sends; it is passed over. */
+/* Skip the AHS, because none is defined for the PDUs that a target sends. */
 static int take_ahs(struct iscsi_session *session, struct stream *stream,
 		    struct iscsi_event *event, struct fault *fault)
 {
@@ -282,7 +289,7 @@ static void keep(struct input *input, const uint8_t *bytes, size_t length)
 	input->kept_bytes += (uint32_t)now;
 }
 
-/* The CRC right behind the copy: the bytes are in the cache. */
+/* Compute the CRC right after the copy, while the bytes are still in the CPU cache. */
 static int take_data(struct iscsi_session *session, struct stream *stream)
 {
 	struct input *input = &session->input;
@@ -304,7 +311,10 @@ static int take_data(struct iscsi_session *session, struct stream *stream)
 	return 1;
 }
 
-/* RFC 7143, 7.8: damaged read data ends its task; anything else damaged, the connection. */
+/*
+ * A digest error in read data fails only its task. In any other PDU it fails the connection. RFC
+ * 7143, 7.8.
+ */
 static int check_data_digest(struct iscsi_session *session, struct fault *fault)
 {
 	struct input *input = &session->input;
@@ -340,8 +350,8 @@ static int take_trailer(struct iscsi_session *session, struct stream *stream,
 }
 
 /*
- * The short way for a Data-In that is here as a whole: the same checks and effects as the steps,
- * without going through the phases. Returns false: take the steps.
+ * Fast path for a Data-In that is completely available. It has the same checks and effects as
+ * step(), but skips the phases. Returns false if the caller must use step().
  */
 static inline bool take_whole_data_in(struct iscsi_session *session, struct stream *stream,
 				      struct iscsi_event *event, struct fault *fault, int *result)

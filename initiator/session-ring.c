@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The send side: queued PDUs become iovecs, and go away when they were sent. */
+/* The send side of a session: builds iovecs from the queued PDUs and removes PDUs once sent. */
 #include <assert.h>
 
 #include "session-state.h"
@@ -42,7 +42,7 @@ struct vector {
 	struct iovec *iov;
 	size_t count, max;
 	size_t bytes;
-	size_t skip; /* bytes still to leave out: they were sent before */
+	size_t skip; /* leading bytes to skip, because they were already sent */
 };
 
 static inline bool add(struct vector *vector, void *base, size_t length)
@@ -97,7 +97,10 @@ static uint32_t payload_digest(const struct task_buffers *buffers, struct cursor
 	return running;
 }
 
-/* The last acknowledgement is the best; the header digest covers it. */
+/*
+ * Set ExpStatSN as late as possible, so that it is current. The header digest covers it, so compute
+ * that here too.
+ */
 static void seal_header(const struct iscsi_session *session, struct entry *entry)
 {
 	put_be32(entry->header + 28, session->numbers.exp_stat_sn);
@@ -167,7 +170,10 @@ size_t iscsi_session_gather(struct iscsi_session *session, struct iovec *iov, si
 
 /* ---- sent ---- */
 
-/* A hostile answer to half a command may have ended its task: compare the ITT. */
+/*
+ * Compare the ITT, because a malicious response to a partly sent command may have completed its
+ * task, and the slot may have been reused.
+ */
 static inline void mark_begun(struct iscsi_session *session, const struct entry *entry)
 {
 	struct slot *slot;
@@ -187,7 +193,7 @@ static void release_payload(struct iscsi_session *session, const struct entry *e
 	if (UNLIKELY(session->deferred.slot == slot && slot->ring_entries == 0)) {
 		session->deferred.ready = true;
 		session->pending = true;
-		session->silence.next_ms = 0; /* the next tick brings the event */
+		session->silence.next_ms = 0; /* force a tick, which returns the event */
 	}
 }
 
@@ -204,7 +210,7 @@ void iscsi_session_sent(struct iscsi_session *session, size_t length)
 	struct ring *ring = &session->ring;
 
 	session->counters.bytes_sent += length;
-	length += ring->head_sent; /* from the beginning of the head on */
+	length += ring->head_sent; /* count from the start of the head entry */
 	ring->head_sent = 0;
 	for (; ring->head != ring->tail; ring->head++) {
 		const struct entry *entry = ring_entry(ring, ring->head);
@@ -219,7 +225,7 @@ void iscsi_session_sent(struct iscsi_session *session, size_t length)
 		retire(session, entry);
 	}
 	assert(length == 0);
-	ring->head = ring->tail = 0; /* the same few entries again: they are in the cache */
+	ring->head = ring->tail = 0; /* reuse the first entries, which are in the cache */
 }
 
 bool iscsi_session_wants_send(const struct iscsi_session *session)

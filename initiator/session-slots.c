@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tasks: their lists and their ends. */
+/* Task slots: deadline lists, deferred completion, and completion of tasks after a reset. */
 #include "session-state.h"
 
 static void insert_after(struct iscsi_session *session, struct slot_list *list, struct slot *slot,
@@ -30,7 +30,10 @@ void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list,
 	insert_after(session, list, slot, after);
 }
 
-/* The sense is in a buffer that the next PDU overwrites. */
+/*
+ * Defer the task's completion event. The sense data is copied, because the next PDU overwrites its
+ * buffer.
+ */
 static void defer(struct iscsi_session *session, struct slot *slot, struct iscsi_event *event)
 {
 	struct deferred *deferred = &session->deferred;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the files session-*.c share. A session is one block of memory:
+ * Internal state shared by the session-*.c files. A session is one block of memory that includes:
+ * - slots: one per task; the ITT is index | generation << 16
+ * - ring: the PDUs that wait to be sent (commands, Data-Out, control PDUs), in sending order
+ * - bursts: write data that may be sent (unsolicited, or requested by R2T), in order of arrival
  *
- *	slots	a task each; the ITT is index | generation << 16
- *	ring	PDUs waiting for the socket: commands, Data-Out, control, in the order of sending
- *	bursts	data that may be sent: unsolicited data and R2Ts, in the order of arrival
- *
- * Commands enter the ring when they are submitted, Data-Out PDUs when gather has room for them.
- * The slots lie before the session and are used from the last one on, the ring lies behind it.
- * What was never used was never touched, so an idle session costs one or two pages.
+ * Commands enter the ring on submission. Data-Out PDUs enter it during a gather, if there is space.
+ * The slots are located before struct iscsi_session and are used from the last one backwards, and
+ * the ring follows the struct. Memory is not touched until it is used, so an idle session occupies
+ * one or two pages.
  */
 #pragma once
 
@@ -28,25 +28,25 @@
 #define NO_SLOT	 0xffffU
 #define NO_BURST 0xffffffffU
 
-/* The low half of the ITTs that are no slot; the high half counts, as for slots. */
+/* Low 16 bits of the ITTs of control requests. The high 16 bits are a generation, as for slots. */
 #define ITT_PING       0xfff0U
 #define ITT_MANAGEMENT 0xfff1U
 #define ITT_LOGOUT     0xfff2U
 
 #define SENSE_BYTES_MAX	   252 /* SPC-4, "Sense data": additional length 244 at most, plus 8 */
-#define KEPT_BYTES_MAX	   264 /* of a data segment that is not Data-In: length, sense, some more */
+#define KEPT_BYTES_MAX	   264 /* bytes saved from a non-Data-In segment; fits the sense data */
 #define MANAGEMENTS_QUEUED 8
-#define ANSWERS_QUEUED	   16 /* our limit: unsent answers to a target's pings */
-#define CONTROL_ENTRIES	   (ANSWERS_QUEUED + 8) /* + ping, logout, managements given up */
-#define DATA_ENTRIES	   40 /* Data-Out PDUs per gather, at least */
+#define ANSWERS_QUEUED	   16 /* our limit: unsent replies to the target's pings */
+#define CONTROL_ENTRIES	   (ANSWERS_QUEUED + 8) /* + ping, logout, timed-out task management */
+#define DATA_ENTRIES	   40 /* minimum ring capacity for Data-Out PDUs */
 
-/** A place in an iovec array. */
+/** A position in an iovec array. */
 struct cursor {
 	uint32_t index;
-	uint32_t offset; /* in that element */
+	uint32_t offset; /* within that iovec */
 };
 
-/** The caller's memory for a task. */
+/** The caller's data buffers for a task. */
 struct task_buffers {
 	const struct iovec *iov;
 	uint32_t count;
@@ -60,39 +60,39 @@ struct slot_list {
 
 enum slot_flag {
 	SLOT_BUSY = 1 << 0,
-	SLOT_SENT = 1 << 1,	   /* a byte of the command went to the socket */
+	SLOT_SENT = 1 << 1,	   /* at least one byte of the command was sent */
 	SLOT_TIMED = 1 << 2,	   /* in the deadline list of its class */
-	SLOT_ABORT_QUEUED = 1 << 3, /* in session->aborts */
-	SLOT_ABORTING = 1 << 4,	   /* its ABORT TASK was sent, or is to be */
-	SLOT_DAMAGED = 1 << 5,	   /* a data digest of its read data was wrong */
-	SLOT_WAITS_R2T = 1 << 6,   /* a write, and the target has not asked for all of it */
-	SLOT_DEFERRED = 1 << 7,	   /* ended, but a PDU with its data is half sent */
+	SLOT_ABORT_QUEUED = 1 << 3, /* in session->managements.aborts */
+	SLOT_ABORTING = 1 << 4,	   /* its ABORT TASK is queued or sent */
+	SLOT_DAMAGED = 1 << 5,	   /* its read data had a digest error */
+	SLOT_WAITS_R2T = 1 << 6,   /* a write that still needs an R2T */
+	SLOT_DEFERRED = 1 << 7,	   /* completed, but a PDU with its data is partly sent */
 	SLOT_READ = 1 << 8,
 	SLOT_WRITE = 1 << 9,
 };
 
 struct transfer {
 	uint32_t expected_bytes;
-	uint32_t done_bytes; /* read: placed; write: sent unasked or asked for */
+	uint32_t done_bytes; /* read: received; write: unsolicited or requested by R2T */
 	uint32_t data_sn;    /* of the next Data-In or R2T */
-	struct cursor cursor; /* read: where done_bytes is */
+	struct cursor cursor; /* read: the position of done_bytes */
 };
 
 struct slot {
-	uint32_t itt; /* kept while free: the generation of the next task is in it */
+	uint32_t itt; /* preserved while free, to derive the next generation */
 	uint32_t cmd_sn;
 	uint16_t flags; /* enum slot_flag */
 	uint8_t timeout_class;
-	uint16_t next, prev; /* free list, deadline list or session->aborts */
-	uint16_t ring_entries; /* with payload of this task */
-	uint16_t bursts;       /* of this task, unsolicited data included */
-	uint16_t r2ts;	       /* of these, asked for by R2T */
+	uint16_t next, prev; /* free list, deadline list or abort queue */
+	uint16_t ring_entries; /* ring entries with payload of this task */
+	uint16_t bursts;       /* queued bursts, including unsolicited data */
+	uint16_t r2ts;	       /* queued bursts that an R2T requested */
 	void *cookie;
 	uint64_t lun;
 	uint64_t deadline_ms;
 	struct transfer transfer;
 	struct task_buffers buffers;
-	uint8_t unused[24]; /* to a power of two: the index is a shift away */
+	uint8_t unused[24]; /* pads to a power of two, so that indexing is a shift */
 };
 _Static_assert(sizeof(struct slot) == 128, "a slot's index should be a shift away");
 
@@ -100,22 +100,22 @@ enum entry_kind {
 	ENTRY_COMMAND,
 	ENTRY_DATA,
 	ENTRY_CONTROL,
-	ENTRY_ANSWER, /* to a target's ping */
-	ENTRY_VOID,   /* withdrawn */
+	ENTRY_ANSWER, /* reply to a target's ping */
+	ENTRY_VOID,   /* skipped when sending */
 	ENTRY_KINDS,
 };
 
 /** A PDU in the ring. */
 struct entry {
-	uint32_t wire_bytes;   /* header, payload and trailer; 0 when void */
+	uint32_t wire_bytes;   /* header, payload and trailer; 0 if cancelled */
 	uint32_t payload_bytes;
-	uint16_t slot;	       /* NO_SLOT for control */
+	uint16_t slot;	       /* NO_SLOT for control PDUs */
 	uint16_t header_bytes; /* with AHS and digest */
 	uint8_t kind;	       /* enum entry_kind */
-	uint8_t counted_as;    /* the kind it had before it became void */
+	uint8_t counted_as;    /* original kind, unchanged by cancellation */
 	uint8_t trailer_bytes; /* padding and digest */
-	bool digested;	       /* the data digest in trailer is there */
-	struct cursor cursor;  /* of the payload */
+	bool digested;	       /* trailer holds the data digest */
+	struct cursor cursor;  /* start of the payload */
 	uint8_t trailer[8];
 	uint8_t header[];
 };
@@ -125,19 +125,19 @@ struct ring {
 	size_t stride;
 	uint32_t mask;
 	uint32_t head, tail; /* free running; both 0 when empty */
-	uint32_t head_sent;  /* bytes of the head that are gone */
-	uint32_t entries[ENTRY_KINDS]; /* how many of each kind, by counted_as */
+	uint32_t head_sent;  /* bytes of the head entry already sent */
+	uint32_t entries[ENTRY_KINDS]; /* number of entries per counted_as kind */
 	uint32_t data_entries_max;
 	uint32_t header_digest_bytes;
 };
 
-/** Data that may be sent. */
+/** A range of write data that the initiator may send. */
 struct burst {
 	uint32_t ttt;
 	uint32_t offset;
 	uint32_t left_bytes;
 	uint32_t data_sn;
-	uint32_t next; /* NO_BURST: the last */
+	uint32_t next; /* NO_BURST: end of the list */
 	uint16_t slot;
 	struct cursor cursor;
 };
@@ -145,12 +145,12 @@ struct burst {
 struct burst_queue {
 	struct burst *memory;
 	uint32_t head, tail;
-	uint32_t free;	    /* list of used ones */
-	uint32_t untouched; /* the first never used */
+	uint32_t free;	    /* head of the free list */
+	uint32_t untouched; /* index of the first record that was never used */
 };
 
 enum input_phase {
-	INPUT_NOTHING, /* the next byte is the first of a PDU */
+	INPUT_NOTHING, /* between PDUs */
 	INPUT_HEADER,
 	INPUT_AHS,
 	INPUT_HEADER_DIGEST,
@@ -161,27 +161,27 @@ enum input_phase {
 /** The PDU that is being received. */
 struct input {
 	enum input_phase phase;
-	uint32_t have_bytes; /* of the header, the header digest, or the trailer */
+	uint32_t have_bytes; /* received bytes of the header, header digest or trailer */
 	struct iscsi_frame frame;
 	uint32_t ahs_left;
 	uint32_t data_left;
 	uint32_t trailer_bytes;
-	uint32_t running;    /* digest */
-	uint32_t kept_bytes; /* in kept */
-	struct slot *slot;   /* of a Data-In */
-	uint8_t flags;	     /* of a Data-In: its byte 1 */
-	uint8_t status;	     /* of a Data-In */
-	uint32_t residual;   /* of a Data-In */
+	uint32_t running;    /* running digest */
+	uint32_t kept_bytes; /* valid bytes in kept */
+	struct slot *slot;   /* Data-In only: its task */
+	uint8_t flags;	     /* Data-In only: byte 1 */
+	uint8_t status;	     /* Data-In only */
+	uint32_t residual;   /* Data-In only */
 	uint8_t trailer[8];
 	uint8_t header[ISCSI_BHS_BYTES];
 	uint8_t kept[KEPT_BYTES_MAX];
 };
 
-/** Fixed by the login. */
+/** The parameters negotiated at login. */
 struct agreed {
 	bool header_digest;
 	bool data_digest;
-	bool plain; /* neither of both */
+	bool plain; /* neither digest is enabled */
 	bool initial_r2t;
 	bool immediate_data;
 	uint32_t max_recv_bytes;
@@ -190,7 +190,7 @@ struct agreed {
 	uint32_t first_burst_bytes;
 	uint32_t max_r2ts;
 	uint16_t cid;
-	uint32_t answer_bytes; /* a response without data, with its digest */
+	uint32_t answer_bytes; /* size of a response without data: BHS and header digest */
 };
 
 struct numbers {
@@ -200,10 +200,10 @@ struct numbers {
 	uint32_t max_cmd_sn;
 };
 
-/** One of our own requests that the target answers. */
+/** A ping, task management or logout request that expects a response. */
 struct own_request {
 	uint32_t itt;
-	bool out;   /* in the ring or sent, not answered */
+	bool out;   /* queued or sent, no response yet */
 	bool armed; /* deadline_ms is set */
 	uint64_t deadline_ms;
 };
@@ -214,25 +214,28 @@ struct management {
 	void *cookie;
 	uint32_t task;	 /* ISCSI_TAG_NONE unless ABORT TASK */
 	uint32_t timeout_ms;
-	uint32_t cmd_sn; /* tasks before this one are concerned */
+	uint32_t cmd_sn; /* affects only tasks with an earlier CmdSN */
 };
 
 struct managements {
 	struct own_request request;
-	struct management now; /* valid while request.out, and in a sweep */
+	struct management now; /* current request; valid while request.out or sweep.active */
 	struct management queue[MANAGEMENTS_QUEUED];
 	uint32_t queued;
 	struct slot_list aborts;
 };
 
-/** After a reset: the slots still to give back, then the result. */
+/** After a successful reset, a scan completes the affected tasks and then reports the result. */
 struct sweep {
 	bool active;
-	uint32_t swept; /* slots, from the last one on */
+	uint32_t swept; /* slots scanned so far, from the last one backwards */
 	struct iscsi_management_result result;
 };
 
-/** A task that ended while one of its PDUs was half sent. At most one: that PDU is the head. */
+/**
+ * A task that completed while one of its PDUs was partly sent. There is at most one, because that
+ * PDU is the head of the ring.
+ */
 struct deferred {
 	struct slot *slot; /* NULL: none */
 	bool ready;
@@ -241,25 +244,25 @@ struct deferred {
 };
 
 struct silence {
-	bool known; /* the first tick was */
-	bool heard; /* bytes came since the last tick */
+	bool known; /* the first tick has run */
+	bool heard; /* bytes were received since the last tick */
 	bool awaiting;
 	uint64_t heard_ms;
-	uint64_t awaiting_ms; /* since; valid while awaiting */
-	uint64_t next_ms;     /* next tick */
+	uint64_t awaiting_ms; /* when the wait began; valid while awaiting */
+	uint64_t next_ms;     /* time of the next tick */
 };
 
 enum session_state {
 	SESSION_ACTIVE,
-	SESSION_LOGOUT, /* asked for: no more commands */
+	SESSION_LOGOUT, /* logout requested; no more commands */
 	SESSION_FAILED,
 };
 
 struct iscsi_session {
 	enum session_state state;
-	bool pending; /* there may be an event without any more bytes: sweep or deferred */
+	bool pending; /* a sweep or deferred event may be ready without more input */
 	uint32_t slot_count;
-	uint32_t slots_used; /* at least once: the last so many of the slots */
+	uint32_t slots_used; /* slots ever used, counted from the end of the array */
 	uint32_t outstanding;
 	uint32_t waiting_r2t; /* tasks with SLOT_WAITS_R2T */
 	uint64_t owed_bytes;
@@ -268,7 +271,7 @@ struct iscsi_session {
 	uint32_t control_generation;
 	struct numbers numbers;
 	struct agreed agreed;
-	struct slot *slots; /* the beginning of the block too */
+	struct slot *slots; /* also the start of the allocation */
 	struct ring ring;
 	struct burst_queue bursts;
 	struct slot_list deadlines[ISCSI_TIMEOUT_CLASSES];
@@ -286,15 +289,15 @@ struct iscsi_session {
 
 /* ---- session-slots.c ---- */
 
-/** Into the deadline list of its class, which has later deadlines. */
+/** Insert @slot into a sorted deadline list that already has later deadlines. */
 void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list,
 			  struct slot *slot);
 
-/** slot_end() of a task with data that waits for the socket. */
+/** Slow path of slot_complete(), for a task that still has write data queued. */
 void slot_end_sending(struct iscsi_session *session, struct slot *slot,
 		      struct iscsi_event *event);
 
-/** A pending event (sweep, deferred), or kind NONE. */
+/** Get the next sweep or deferred event. Sets the kind to ISCSI_EVENT_NONE if there is none. */
 void session_next_pending(struct iscsi_session *session, struct iscsi_event *event);
 
 static inline uint32_t slot_index(const struct iscsi_session *session, const struct slot *slot)
@@ -329,7 +332,7 @@ static inline void slot_list_remove(struct iscsi_session *session, struct slot_l
 		session->slots[slot->next].prev = slot->prev;
 }
 
-/** Into the deadline list of its class; in order of deadlines. */
+/** Add @slot to the deadline list of its timeout class, which is sorted by deadline. */
 static inline void slot_set_deadline(struct iscsi_session *session, struct slot *slot)
 {
 	struct slot_list *list = &session->deadlines[slot->timeout_class];
@@ -344,7 +347,7 @@ static inline void slot_set_deadline(struct iscsi_session *session, struct slot 
 		session->silence.next_ms = slot->deadline_ms;
 }
 
-/** The task of this ITT, or NULL. */
+/** Return the slot of the outstanding task with this ITT, or NULL. */
 static inline struct slot *slot_find(const struct iscsi_session *session, uint32_t itt)
 {
 	const uint32_t index = itt & 0xffff;
@@ -358,7 +361,7 @@ static inline struct slot *slot_find(const struct iscsi_session *session, uint32
 	return slot;
 }
 
-/** @bytes of read data have arrived at their place. */
+/** Account for @bytes of read data that were stored in the task's buffers. */
 static inline void slot_placed(struct iscsi_session *session, struct slot *slot,
 			       uint32_t bytes)
 {
@@ -382,8 +385,9 @@ static inline void slot_release(struct iscsi_session *session, struct slot *slot
 }
 
 /**
- * The task ends with what is in @event->task (cookie and kind are filled in here): frees the
- * slot, or keeps the event back (kind NONE) while its data is half sent.
+ * Complete a task with the result in @event->task, filling in the cookie and the event kind. This
+ * frees the slot. If a PDU with the task's data is partly sent, the event is deferred instead and
+ * its kind is set to ISCSI_EVENT_NONE.
  */
 static inline void slot_end(struct iscsi_session *session, struct slot *slot,
 			    struct iscsi_event *event)
@@ -408,7 +412,7 @@ static inline struct entry *ring_entry(const struct ring *ring, uint32_t positio
 	return (struct entry *)(ring->memory + (size_t)(position & ring->mask) * ring->stride);
 }
 
-/** A new last entry with a BHS and AHS of @header_bytes; the caller has made sure of room. */
+/** Append an entry whose BHS and AHS have @header_bytes. The caller ensures that there is space. */
 static inline struct entry *ring_append(struct ring *ring, enum entry_kind kind, uint32_t slot,
 					uint32_t header_bytes)
 {
@@ -430,7 +434,7 @@ static inline struct entry *ring_append(struct ring *ring, enum entry_kind kind,
 void ring_set_payload(struct iscsi_session *session, struct entry *entry, struct slot *slot,
 		      struct cursor cursor, uint32_t bytes);
 
-/** Take back what was not begun of this task's Data-Out; ->ring_entries is then 0 or 1. */
+/** Cancel the task's Data-Out PDUs that have not been started. ->ring_entries is then 0 or 1. */
 void ring_withdraw(struct iscsi_session *session, struct slot *slot);
 
 /* ---- session-data.c ---- */
@@ -441,14 +445,14 @@ void cursor_advance(const struct task_buffers *buffers, struct cursor *cursor, u
 void buffers_write(const struct task_buffers *buffers, struct cursor *cursor, const uint8_t *bytes,
 		   uint32_t length);
 
-/** Queue data to be sent; there is always a free record by construction. */
+/** Queue a burst of write data. The pool is sized so that a free record always exists. */
 void burst_append(struct iscsi_session *session, struct slot *slot, uint32_t ttt, uint32_t offset,
 		  uint32_t bytes);
 
-/** Forget what was not yet put in the ring. */
+/** Discard the task's write data that is not yet in the ring. */
 void bursts_withdraw(struct iscsi_session *session, struct slot *slot);
 
-/** Turn bursts into Data-Out entries while the ring has room. */
+/** Convert bursts to Data-Out entries while the ring has space. */
 void bursts_to_ring(struct iscsi_session *session);
 
 /* ---- session-control.c ---- */
@@ -456,16 +460,19 @@ void bursts_to_ring(struct iscsi_session *session);
 int session_answer_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
 			struct fault *fault);
 void session_send_ping(struct iscsi_session *session);
-/** Put the next queued management request in the ring, if none is out. */
+/** Move the next queued task management request to the ring. None may be outstanding. */
 void session_start_management(struct iscsi_session *session);
 bool session_has_management(const struct iscsi_session *session);
-/** The management request that is out has ended. */
+/** Handle the response to, or the timeout of, the outstanding task management request. */
 void session_end_management(struct iscsi_session *session, bool answered,
 			    enum iscsi_task_answer answer, struct iscsi_event *event);
 
 /* ---- session-answers.c ---- */
 
-/** RFC 7143, 4.2.2.1: the window never shrinks; an impossible pair is ignored. */
+/**
+ * Update the command window. It never shrinks, and an invalid pair of ExpCmdSN and MaxCmdSN is
+ * ignored. RFC 7143, 4.2.2.1.
+ */
 static inline void session_update_window(struct numbers *numbers, const uint8_t *bhs)
 {
 	const uint32_t exp_cmd_sn = get_be32(bhs + 28), max_cmd_sn = get_be32(bhs + 32);
@@ -478,14 +485,14 @@ static inline void session_update_window(struct numbers *numbers, const uint8_t 
 		numbers->exp_cmd_sn = exp_cmd_sn;
 }
 
-/** The header of anything but Data-In is whole: window and StatSN. */
+/** Process the header of a PDU other than Data-In: update the command window and StatSN. */
 int session_on_header(struct iscsi_session *session, const uint8_t *bhs, struct fault *fault);
-/** The PDU, anything but Data-In, is whole. */
+/** Process a complete PDU other than Data-In. */
 int session_on_pdu(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault);
-/** Why this Data-In was not accepted; always negative. */
+/** Record in @fault why a Data-In is invalid. Always returns a negative errno. */
 int session_explain_data_in(const struct iscsi_session *session, const uint8_t *bhs,
 			    struct fault *fault);
-/** How the task ended by this SCSI status; to be followed by slot_end(). */
+/** Fill in @event->task from a SCSI status and residual. Call slot_complete() afterwards. */
 int session_set_status(const struct slot *slot, uint8_t status,
 		       const struct iscsi_residual *residual, struct iscsi_event *event,
 		       struct fault *fault);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Deadlines of tasks and requests, silence, pings. */
+/* Session timers: task and request deadlines, the inactivity timeout, and keepalive pings. */
 #include <errno.h>
 
 #include "session-state.h"
@@ -57,7 +57,10 @@ static bool next_timeout(struct iscsi_session *session, uint64_t now_ms, struct 
 	return false;
 }
 
-/* Silence counts from the last byte, and while something is awaited not from before that. */
+/*
+ * Inactivity is measured from the last received byte, or from when the session began to wait for a
+ * response if that is later.
+ */
 static uint64_t silent_since(const struct silence *silence)
 {
 	if (silence->awaiting && silence->awaiting_ms > silence->heard_ms)
@@ -70,7 +73,9 @@ static uint64_t ping_due_ms(const struct iscsi_session *session)
 	const struct iscsi_session_timers *timers = &session->timers;
 	uint32_t interval_ms = timers->nop_interval_ms;
 
-	/* While tasks wait, a ping must be answered well before the path is given up. */
+	/*
+	 * While a response is expected, ping early enough for the reply to beat the path timeout.
+	 */
 	if (session->silence.awaiting)
 		interval_ms = MIN_OF(interval_ms, timers->path_timeout_ms / 2);
 	return silent_since(&session->silence) + interval_ms;
@@ -149,7 +154,7 @@ int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct is
 		session->state = SESSION_FAILED;
 		return result;
 	}
-	note_awaiting(session, now_ms); /* a ping may be due since */
+	note_awaiting(session, now_ms); /* the tick may have queued a ping */
 	session->silence.next_ms = next_deadline(session);
 	return 0;
 }

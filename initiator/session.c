@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions: made, filled with commands, taken apart. */
+/* Session creation and teardown, and command submission. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static uint32_t power_of_two(uint32_t at_least)
 	return power;
 }
 
-/* BHS, and the AHS of a long CDB. */
+/* Return the size of the BHS, plus the AHS if the CDB is longer than 16 bytes. */
 static inline uint32_t header_bytes(uint32_t cdb_bytes)
 {
 	if (LIKELY(cdb_bytes <= 16))
@@ -77,7 +77,10 @@ static size_t entry_stride(uint32_t cdb_bytes_max)
 	       ~(size_t)7;
 }
 
-/* One block: slots, session, ring, bursts. Only the session is set; see session-state.h. */
+/*
+ * Allocate slots, session, ring and bursts as one block. Only the session struct is initialized;
+ * see session-state.h.
+ */
 static struct iscsi_session *allocate(const struct iscsi_session_config *config, uint32_t max_r2ts)
 {
 	const uint32_t entries = power_of_two(config->slots + CONTROL_ENTRIES + DATA_ENTRIES);
@@ -96,7 +99,10 @@ static struct iscsi_session *allocate(const struct iscsi_session_config *config,
 	session->ring.memory = memory + slot_bytes + session_bytes;
 	session->ring.stride = stride;
 	session->ring.mask = entries - 1;
-	/* One is spare: half a command whose task a hostile answer has ended. */
+	/*
+	 * Reserve one entry for a partly sent command whose task a malicious response has
+	 * completed.
+	 */
 	session->ring.data_entries_max = entries - config->slots - CONTROL_ENTRIES - 1;
 	session->bursts.memory = (struct burst *)(session->ring.memory + entries * stride);
 	return session;
@@ -163,7 +169,9 @@ static uint32_t window_room(const struct iscsi_session *session)
 
 uint32_t iscsi_session_room(const struct iscsi_session *session)
 {
-	/* A task whose end is kept back occupies its slot, hence is outstanding too. */
+	/*
+	 * A task with a deferred completion still occupies its slot and is counted as outstanding.
+	 */
 	const uint32_t slots = session->slot_count - session->outstanding;
 
 	if (session->state != SESSION_ACTIVE)
@@ -191,7 +199,7 @@ static struct slot *take_slot(struct iscsi_session *session)
 	if (LIKELY(session->free_slot != NO_SLOT)) {
 		slot = &session->slots[session->free_slot];
 		session->free_slot = slot->next;
-		slot->itt += 0x10000; /* another generation */
+		slot->itt += 0x10000; /* next generation */
 		return slot;
 	}
 	if (session->slots_used == session->slot_count)
@@ -232,7 +240,10 @@ static void fill_slot(struct iscsi_session *session, struct slot *slot,
 		slot_set_deadline(session, slot);
 }
 
-/* What goes without being asked: in the command PDU, and behind it. RFC 7143, 13.11, 13.14. */
+/*
+ * Queue a write's unsolicited Data-Out, and return the length of the immediate data for the command
+ * PDU. RFC 7143, 13.11, 13.14.
+ */
 static uint32_t queue_unsolicited(struct iscsi_session *session, struct slot *slot)
 {
 	const struct agreed *agreed = &session->agreed;
@@ -270,7 +281,7 @@ static inline struct iscsi_scsi_command command_pdu(const struct slot *slot,
 	};
 }
 
-/* Apart, so that the struct of the usual case stays in registers. */
+/* Not inlined, so that the PDU struct stays in registers in the common case of a short CDB. */
 __attribute__((noinline)) static void encode_long(uint8_t *bytes, const struct slot *slot,
 						  const struct iscsi_command *command,
 						  uint32_t immediate)
@@ -324,7 +335,7 @@ int iscsi_session_submit(struct iscsi_session *session, const struct iscsi_comma
 	return 0;
 }
 
-/* The oldest outstanding task: the one whose CmdSN is farthest behind. */
+/* Return the outstanding task with the earliest CmdSN. */
 static struct slot *oldest(struct iscsi_session *session)
 {
 	struct slot *found = NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Every key of RFC 7143 as one table, and what its types mean. A new key is a new row. */
+/* The table of all RFC 7143 text keys, and parsing of their values. To add a key, add an entry. */
 #include <errno.h>
 #include <string.h>
 
@@ -50,9 +50,14 @@ static uint32_t either(uint32_t a, uint32_t b)
 		  .value_max = ISCSI_VALUE_MAX, .max = ISCSI_KEY_WORDS_MAX - 1,        \
 		  .words = { __VA_ARGS__ } }
 
-/* Columns: key, name, uses, then range, value if nobody speaks of it, result function. */
+/*
+ * Columns: key, name, uses, and then, depending on the type: range, default value, result function.
+ */
 static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
-	/* RFC 7143, 12: security. CHAP_C has 1024 bytes at most: 2050 hexadecimal digits. */
+	/*
+	 * RFC 7143, 12: security keys. CHAP_C has up to 1024 bytes, which is 2050 characters in
+	 * hex.
+	 */
 	LIST(ISCSI_KEY_AUTH_METHOD, "AuthMethod", SECRETS, "None", "CHAP"),
 	TEXT(ISCSI_KEY_CHAP_A, "CHAP_A", SECRETS, ISCSI_VALUE_MAX),
 	TEXT(ISCSI_KEY_CHAP_I, "CHAP_I", SECRETS, ISCSI_VALUE_MAX),
@@ -70,7 +75,7 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	TEXT(ISCSI_KEY_SRP_HM, "SRP_HM", SECRETS, ISCSI_VALUE_LONG_MAX),
 	TEXT(ISCSI_KEY_TARGET_AUTH, "TargetAuth", SECRETS, ISCSI_VALUE_MAX),
 
-	/* RFC 7143, 13: the rest, in its order. */
+	/* RFC 7143, 13: the other keys, in the order of the RFC. */
 	LIST(ISCSI_KEY_HEADER_DIGEST, "HeaderDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
 	LIST(ISCSI_KEY_DATA_DIGEST, "DataDigest", ISCSI_KEY_OPERATIONAL, "None", "CRC32C"),
 	NUMBER(ISCSI_KEY_MAX_CONNECTIONS, "MaxConnections", SESSION | ISCSI_KEY_NORMAL,
@@ -111,7 +116,7 @@ static const struct iscsi_key keys[ISCSI_KEY_COUNT] = {
 	NUMBER(ISCSI_KEY_PROTOCOL_LEVEL, "iSCSIProtocolLevel", SESSION, 0, 31, 1, smaller),
 	TEXT(ISCSI_KEY_NODE_ARCHITECTURE, "X#NodeArchitecture", ALL, ISCSI_VALUE_MAX),
 
-	/* RFC 7143, 13.25: gone, but old targets still ask. */
+	/* RFC 7143, 13.25: obsolete, but old targets still send them. */
 	TEXT(ISCSI_KEY_IF_MARKER, "IFMarker", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
 	TEXT(ISCSI_KEY_OF_MARKER, "OFMarker", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
 	TEXT(ISCSI_KEY_IF_MARK_INT, "IFMarkInt", LOGIN | ISCSI_KEY_OBSOLETE, ISCSI_VALUE_MAX),
@@ -151,7 +156,7 @@ static int digit_value(char c)
 	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : 16;
 }
 
-/* Decimal or 0x hexadecimal, the whole of @text. */
+/* Parse all of @text as a decimal number, or as a hexadecimal one with a 0x prefix. */
 static bool read_number(const char *text, uint32_t *out)
 {
 	uint64_t value = 0;
@@ -176,7 +181,7 @@ static bool read_number(const char *text, uint32_t *out)
 	return true;
 }
 
-/* The index of a word of this length; ISCSI_KEY_WORDS_MAX if unknown. */
+/* Return the index of @word in key->words, or ISCSI_KEY_WORDS_MAX if it is unknown. */
 static uint32_t find_word(const struct iscsi_key *key, const char *word, size_t length)
 {
 	uint32_t i;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* key=value pairs: read from a hostile peer, written into a bounded buffer. RFC 7143, 6.1. */
+/* Parsing of untrusted key=value pairs, and writing of pairs to a bounded buffer. RFC 7143, 6.1. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -24,7 +24,7 @@ const char *iscsi_text_show(const char *text, size_t length, char shown[ISCSI_TE
 	return shown;
 }
 
-/* @length bytes up to the NUL. */
+/* Split @string at the first '='. @length excludes the NUL. */
 static int split(const char *string, size_t length, struct iscsi_text_pair *pair,
 		 struct fault *fault)
 {
@@ -54,7 +54,7 @@ static int check_characters(const struct iscsi_text_pair *pair, struct fault *fa
 		if (!is_printable(pair->key[i]))
 			return fault_set(fault, -EPROTO, "text key '%s' has an illegal character",
 					 iscsi_text_show(pair->key, pair->key_length, shown));
-	/* Bytes above 0x7f are UTF-8, in aliases. */
+	/* Allow bytes above 0x7f, because aliases are UTF-8. */
 	for (size_t i = 0; i < pair->value_length; i++)
 		if ((unsigned char)pair->value[i] < ' ' || pair->value[i] == 0x7f)
 			return fault_set(fault, -EPROTO, "%s has a value with control characters",

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * May these settings be applied? Microsoft's rules for setting a policy. One difference: paths
- * that are not named keep the policy's choice, where Microsoft wants all paths named.
+ * Validation of policy settings, following Microsoft's rules with one difference: Microsoft
+ * requires settings for all paths, whereas here the policy decides for the paths that are not
+ * listed.
  */
 #include <errno.h>
 
@@ -85,7 +86,7 @@ static int check_weights(const struct request *request, struct fault *fault)
 	return 0;
 }
 
-/* Failover and round-robin-subset: who carries I/O and who rests is the administrator's to say. */
+/* With failover and round-robin-subset, the administrator chooses the primary and standby paths. */
 static int check_subset(const struct request *request, struct fault *fault)
 {
 	const struct policy_path_setting *primary = NULL;
@@ -114,7 +115,7 @@ static int check_subset(const struct request *request, struct fault *fault)
 	return 0;
 }
 
-/* The others use all paths alike: a role may only say what the target says anyway. */
+/* The other policies do not distinguish roles, so a role must match the path's ALUA state. */
 static int check_alike(const struct request *request, struct fault *fault)
 {
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);

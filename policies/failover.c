@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Failover only: one path carries all I/O, the others stand by in order. The preferred path takes
- * its I/O back at once, the primary one unless the preferred is there; any other path that comes
- * back stands by. Source: Microsoft MPIO, "Fail Over Only".
+ * Failover-only policy: one path handles all I/O, and the others are ordered standbys. I/O fails
+ * back immediately to the preferred path, or to the primary path if the preferred one is not
+ * available. Any other path that recovers becomes a standby.
+ * Source: Microsoft MPIO, "Fail Over Only".
  */
 #include "grouping.h"
 #include "table.h"
 
-/* Lower is used first. A non-optimized preferred path works, and the administrator wants it. */
+/*
+ * A lower rank is used first. The preferred path ranks high even if it is non-optimized, because it
+ * works and the administrator chose it.
+ */
 static unsigned int rank(const struct policy_path *path, enum policy_failback failback)
 {
 	const bool active = path->access <= POLICY_ACCESS_NON_OPTIMIZED;
@@ -39,7 +43,7 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 	}
 }
 
-/* A group has one path. */
+/* Each group has only one path. */
 static size_t choose(void *memory, const struct policy_candidate *candidates, size_t count,
 		     const struct policy_io *io)
 {

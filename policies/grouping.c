@@ -3,7 +3,9 @@
 
 bool grouping_asymmetric(const struct policy_path *paths, size_t count)
 {
-	/* UNAVAILABLE is no sign: a path that is merely offline has it on any unit. */
+	/*
+	 * UNAVAILABLE does not imply asymmetric access: an offline path has that state on any LUN.
+	 */
 	for (size_t i = 0; i < count; i++)
 		if (paths[i].access == POLICY_ACCESS_NON_OPTIMIZED ||
 		    paths[i].access == POLICY_ACCESS_STANDBY)
@@ -11,7 +13,9 @@ bool grouping_asymmetric(const struct policy_path *paths, size_t count)
 	return false;
 }
 
-/* @a is the later one in the map's order. */
+/*
+ * Return true if @a goes before @b in the failover order. @a is the later one in the map's order.
+ */
 static bool stands_in_before(const struct policy_path *a, const struct policy_path *b)
 {
 	const bool a_resting = a->role == POLICY_ROLE_STANDBY;
@@ -65,7 +69,10 @@ void grouping_keep_in_use(const struct policy_path *paths, size_t count,
 	}
 }
 
-/* Groups in the order of use: primaries; optimized standbys; non-optimized; the rest. */
+/*
+ * The groups in order of use: primary paths, optimized standby paths, non-optimized paths, the
+ * rest.
+ */
 void grouping_subset(const struct policy_path *paths, size_t count, bool heed_roles,
 		     enum policy_failback failback, uint32_t *groups)
 {

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The path whose nexus has the fewest bytes outstanding, over all its units; of equals the first.
- * What is neither read nor write stays on the path of the I/O before; so does what continues
- * there: a read always, a write while the nexus has at most CACHE_BYTES outstanding with it.
- * The kernel counts the bytes of the map alone, and does not stay.
+ * Least-blocks policy: selects the path whose I_T nexus has the fewest bytes outstanding over all
+ * its LUNs. The first path wins a tie.
+ *
+ * A command that is neither a read nor a write stays on the previous path. So does an I/O that
+ * starts at or after the end of that path's last I/O: a read always, and a write if the nexus then
+ * has at most CACHE_BYTES outstanding. The kernel's path selector counts only the bytes of this map
+ * and has no such affinity.
  * Source: Microsoft MPIO, "Least Blocks" and its default cache size of 1 MiB.
  */
 #include "grouping.h"
@@ -12,7 +15,7 @@
 #define CACHE_BYTES (1024 * 1024)
 
 struct last_path {
-	uint32_t index; /* where it was among the candidates */
+	uint32_t index; /* its index among the candidates */
 	uint32_t path_id;
 	bool known;
 };
@@ -39,14 +42,17 @@ static size_t choose(void *memory, const struct policy_candidate *candidates, si
 	uint64_t least = candidates[0].nexus->inflight_bytes;
 	size_t best = 0;
 
-	/* After a change of the group the path may stand elsewhere: choose afresh then. */
+	/*
+	 * If the group has changed, the index may refer to another path. Select a new one in that
+	 * case.
+	 */
 	if (last->known && last->index < count && candidates[last->index].path_id == last->path_id &&
 	    stays(&candidates[last->index], io))
 		return last->index;
 	for (size_t i = 1; i < count; i++) {
 		const uint64_t bytes = candidates[i].nexus->inflight_bytes;
 
-		best = bytes < least ? i : best; /* no branch: it would be guessed wrong */
+		best = bytes < least ? i : best; /* branchless, to avoid mispredictions */
 		least = bytes < least ? bytes : least;
 	}
 	*last = (struct last_path){ (uint32_t)best, candidates[best].path_id, true };

@@ -1,21 +1,28 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The path whose nexus has the fewest commands outstanding, over all its units; equals take turns. One
- * that answers n times slower has its turn n * n times as seldom, which costs an n-th of the time: so
- * a client that sends one I/O after the other does not feel a slow path. The kernel counts the
- * commands of the map alone, and all paths have the same turns there.
- * Source: Microsoft MPIO, "Least Queue Depth"; turns: Goyal et al., "Start-time Fair Queuing" (1996).
+ * Least-queue-depth policy: selects the path whose I_T nexus has the fewest commands outstanding
+ * over all its LUNs.
+ *
+ * Paths with equal queue depth alternate, weighted by latency. A path that is n times slower is
+ * selected 1/(n * n) as often, so it adds only 1/n to the total time. A client with one I/O in
+ * flight therefore hardly notices a slow path. The kernel's path selector counts only the commands
+ * of this map and ignores latency.
+ * Source: Microsoft MPIO, "Least Queue Depth"; for the weighting, Goyal et al., "Start-time Fair
+ * Queuing" (1996).
  */
 #include "grouping.h"
 #include "table.h"
 
-#define TIME_BITS 40           /* more than the longest wait; the bits above count commands */
-#define ANSWER_US_MAX UINT16_MAX /* a path that was slower still has its turn after minutes */
+#define TIME_BITS 40           /* fits the longest wait; higher bits hold the queue depth */
+#define ANSWER_US_MAX UINT16_MAX /* so that a very slow path is retried within minutes */
 
-/* A clock that only the I/O itself moves on: each turn by the square of the microseconds it takes. */
+/*
+ * Virtual time, which only I/O advances. Selecting a path costs the square of its latency in
+ * microseconds.
+ */
 struct turns {
 	uint64_t now;
-	uint64_t next[POLICY_PATHS_MAX]; /* when the candidate has its next one */
+	uint64_t next[POLICY_PATHS_MAX]; /* virtual time at which each candidate is due */
 };
 
 static void plan(const struct policy_path *paths, size_t count, enum policy_failback failback,
@@ -24,7 +31,7 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 	grouping_subset(paths, count, false, failback, groups);
 }
 
-/* At least 1, for paths that have not answered yet. */
+/* Return the virtual time that one I/O costs. It is at least 1, even without a latency sample. */
 static uint64_t turn_length(const struct policy_nexus_load *nexus)
 {
 	const uint64_t answer_us = nexus->answer_ns / 1024;
@@ -46,7 +53,7 @@ static size_t choose(void *memory, const struct policy_candidate *candidates, si
 		const uint64_t wait = next > now ? next - now : 0;
 		const uint64_t cost = (uint64_t)candidates[i].nexus->inflight << TIME_BITS | wait;
 
-		best = cost < least ? i : best; /* no branch: it would be guessed wrong */
+		best = cost < least ? i : best; /* branchless, to avoid mispredictions */
 		least = cost < least ? cost : least;
 	}
 	turns->now = turns->next[best] > now ? turns->next[best] : now;

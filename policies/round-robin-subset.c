@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Round robin with subset: over the primary paths; when none of them is left, one standby path
- * alone; primaries take back. Source: Microsoft MPIO, "Round Robin With Subset".
+ * Round-robin-with-subset policy: rotates over the primary paths. If none is usable, a single
+ * standby path is used until a primary path recovers.
+ * Source: Microsoft MPIO, "Round Robin With Subset".
  */
 #include "grouping.h"
 #include "table.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Round robin over all paths. On a unit with asymmetric access this is round robin with subset.
+ * Round-robin policy: rotates over all paths. On a LUN with asymmetric access, it behaves like
+ * round robin with subset.
  * Source: Microsoft MPIO, "Round Robin".
  */
 #include "grouping.h"

@@ -28,7 +28,7 @@ const struct policy_ops *policy_find(const char *name)
 
 const char *policy_names(void)
 {
-	/* A row of policy_table missing here fails the test of policy_names(). */
+	/* A unit test checks that this string lists every entry of policy_table. */
 	return "failover, round-robin, round-robin-subset, least-queue-depth, weighted-paths, "
 	       "least-blocks";
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The policies; each file ends with its table. */
+/* The policy_ops of each policy, defined at the end of the policy's source file. */
 #pragma once
 
 #include "pathd/policy.h"
@@ -11,11 +11,11 @@ extern const struct policy_ops policy_least_queue_depth;
 extern const struct policy_ops policy_weighted_paths;
 extern const struct policy_ops policy_least_blocks;
 
-/** Where round robin is; what both round robins remember. */
+/** State of the two round-robin policies. */
 struct rotation {
-	uint32_t next; /* index; may be past the end when the group shrank */
+	uint32_t next; /* candidate index; may be out of range if the group shrank */
 };
 
-/** choose() of both. */
+/** The choose() function of both round-robin policies. */
 size_t rotation_choose(void *memory, const struct policy_candidate *candidates, size_t count,
 		       const struct policy_io *io);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The path of the lowest weight; of equals the first; POLICY_WEIGHT_NEVER is never used. Equal
- * weights do not share the I/O. Source: Microsoft MPIO, "Weighted Paths".
+ * Weighted-paths policy: selects the path with the lowest weight. The first path wins a tie, so
+ * paths of equal weight do not share I/O. A path with POLICY_WEIGHT_NEVER is never used.
+ * Source: Microsoft MPIO, "Weighted Paths".
  */
 #include "grouping.h"
 #include "table.h"
@@ -26,7 +27,7 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 			groups[i] = POLICY_GROUP_NONE;
 			continue;
 		}
-		groups[i] = 0; /* one for each path before it */
+		groups[i] = 0; /* count the paths that rank before this one */
 		for (size_t j = 0; j < count; j++)
 			if (j != i && !never(&paths[j]) &&
 			    (goes_first(&paths[j], &paths[i]) ||

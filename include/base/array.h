@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Arrays and small arithmetic. */
+/* Array size, minimum, maximum and container_of() macros. */
 #pragma once
 
 #include <stddef.h>
@@ -19,5 +19,5 @@
 		a_ > b_ ? a_ : b_;      \
 	})
 
-/** The struct that holds @member at @pointer. */
+/** Return the struct of @type whose @member is at @pointer. */
 #define container_of(pointer, type, member) ((type *)((char *)(pointer) - offsetof(type, member)))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Big-endian fields of wire formats, at any alignment; RFC 1982 serial numbers. */
+/* Unaligned access to big-endian fields of wire formats, and RFC 1982 serial number arithmetic. */
 #pragma once
 
 #include <endian.h>
@@ -65,13 +65,13 @@ static inline void put_be64(void *bytes, uint64_t value)
 	memcpy(bytes, &value, sizeof(value));
 }
 
-/** a < b in 32-bit serial arithmetic (RFC 1982, RFC 7143 4.2.2.1). */
+/** Return true if a < b in 32-bit serial number arithmetic (RFC 1982; RFC 7143, 4.2.2.1). */
 static inline bool serial_less(uint32_t a, uint32_t b)
 {
 	return (int32_t)(a - b) < 0;
 }
 
-/** Bytes that pad @length to a multiple of four. */
+/** Return the number of bytes that pad @length to a multiple of four. */
 static inline uint32_t pad4(uint32_t length)
 {
 	return -length & 3U;

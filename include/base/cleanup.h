@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Owner variables: freed at the end of their scope unless taken over. */
+/* Helpers that release a variable's resource when the variable goes out of scope. */
 #pragma once
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 /** Run @function on the variable's address when it goes out of scope. */
 #define cleanup(function) __attribute__((cleanup(function)))
 
-/** Give the pointer away: returns it and leaves NULL. */
+/** Transfer ownership of a pointer: return it and set the variable to NULL. */
 #define take(pointer)                              \
 	({                                         \
 		__typeof__(pointer) taken_ = (pointer); \
@@ -17,7 +17,7 @@
 		taken_;                            \
 	})
 
-/** Give the descriptor away: returns it and leaves -1. */
+/** Transfer ownership of a file descriptor: return it and set the variable to -1. */
 static inline int take_fd(int *fd)
 {
 	const int taken = *fd;

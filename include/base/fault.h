@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* An error for the program (a negative errno) and for the user (one sentence). */
+/*
+ * Error reporting: struct fault holds a negative errno for the caller and a message for the user.
+ */
 #pragma once
 
 #include <assert.h>
@@ -10,9 +12,9 @@
 #define FAULT_TEXT_MAX 320
 
 struct fault {
-	int code;                  /* negative errno; 0: no fault */
-	char text[FAULT_TEXT_MAX]; /* one sentence, no full stop, no newline */
-	int cause;                 /* enum cause of pathd/cause.h; 0: the code says it all */
+	int code;                  /* negative errno; 0: no error */
+	char text[FAULT_TEXT_MAX]; /* one sentence, without full stop or newline */
+	int cause;                 /* enum cause (pathd/cause.h); 0: derive it from code */
 };
 
 static inline int fault_write(struct fault *fault, int cause, int code, const char *format,
@@ -28,11 +30,11 @@ static inline int fault_write(struct fault *fault, int cause, int code, const ch
 }
 
 /**
- * fault_set - record an error where the facts are.
- * @fault: may be NULL when the caller wants the code only
+ * fault_set - record an error code and a printf-style message in @fault.
+ * @fault: may be NULL if the caller only needs the code
  * @code: negative errno
  *
- * Returns @code, so that `return fault_set(…)` reads well.
+ * Returns @code, so that callers can write `return fault_set(…)`.
  */
 __attribute__((format(printf, 3, 4))) static inline int
 fault_set(struct fault *fault, int code, const char *format, ...)
@@ -45,7 +47,10 @@ fault_set(struct fault *fault, int code, const char *format, ...)
 	return code;
 }
 
-/** fault_because - as fault_set(), where the user can do more than the code says. */
+/**
+ * fault_set_cause - like fault_set(), but also record a @cause, which selects a more specific hint
+ * for the user than the errno would.
+ */
 __attribute__((format(printf, 4, 5))) static inline int
 fault_because(struct fault *fault, int cause, int code, const char *format, ...)
 {
@@ -58,9 +63,9 @@ fault_because(struct fault *fault, int cause, int code, const char *format, ...)
 }
 
 /**
- * fault_prefix - put in front what only this layer knows: "prefix: text".
+ * fault_prefix - add context to a recorded error: its message becomes "prefix: message".
  *
- * Returns the code already in @fault (or -EIO's value when @fault is NULL).
+ * Returns the code already in @fault, or -EIO if @fault is NULL.
  */
 __attribute__((format(printf, 2, 3))) static inline int
 fault_prefix(struct fault *fault, const char *format, ...)

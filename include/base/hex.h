@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Bytes as hexadecimal digits, two for each. */
+/* Conversion between bytes and hexadecimal text, two digits per byte. */
 #pragma once
 
 #include <errno.h>
@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/** 0 .. 15, or -1: no such digit. Either case. */
+/** Return the value (0 .. 15) of an upper- or lower-case hex digit, or -1 if it is not one. */
 static inline int hex_digit(char digit)
 {
 	if (digit >= '0' && digit <= '9')
@@ -19,7 +19,12 @@ static inline int hex_digit(char digit)
 	return -1;
 }
 
-/** hex_parse - returns the number of bytes, or -EINVAL: something else, half a byte, no room. */
+/**
+ * hex_parse - convert hexadecimal @text to at most @room bytes.
+ *
+ * Returns the number of bytes, or -EINVAL if @text has an invalid character, has an odd number of
+ * digits or is too long.
+ */
 static inline ssize_t hex_parse(const char *text, uint8_t *bytes, size_t room)
 {
 	size_t count = 0;
@@ -35,7 +40,7 @@ static inline ssize_t hex_parse(const char *text, uint8_t *bytes, size_t room)
 	return (ssize_t)count;
 }
 
-/** hex_format - 2 * @count digits and the NUL. */
+/** hex_format - write 2 * @count hex digits and a NUL to @text. */
 static inline void hex_format(const uint8_t *bytes, size_t count, char *text)
 {
 	static const char digits[] = "0123456789abcdef";

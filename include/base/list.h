@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Intrusive doubly linked list with a head; O(1) everywhere. */
+/* Intrusive circular doubly linked list with a head node. All operations are O(1). */
 #pragma once
 
 #include <stdbool.h>
@@ -30,19 +30,19 @@ static inline void list_insert_between(struct list *node, struct list *prev, str
 	next->prev = node;
 }
 
-/** Add @node as the last. */
+/** Add @node at the end of the list. */
 static inline void list_append(struct list *head, struct list *node)
 {
 	list_insert_between(node, head->prev, head);
 }
 
-/** Add @node as the first. */
+/** Add @node at the start of the list. */
 static inline void list_prepend(struct list *head, struct list *node)
 {
 	list_insert_between(node, head, head->next);
 }
 
-/** Take @node out; it may be removed again or added elsewhere. */
+/** Remove @node from its list. It is then safe to remove it again or to add it to a list. */
 static inline void list_remove(struct list *node)
 {
 	node->prev->next = node->next;
@@ -70,7 +70,7 @@ static inline void list_splice(struct list *head, struct list *from)
 	     &entry->member != (head);                                            \
 	     entry = list_entry(entry->member.next, __typeof__(*entry), member))
 
-/** The entry may be removed (and freed) in the body. */
+/** Like list_for_each(), but the loop body may remove and free the current entry. */
 #define list_for_each_safe(entry, after, head, member)                            \
 	for (entry = list_entry((head)->next, __typeof__(*entry), member),        \
 	     after = list_entry(entry->member.next, __typeof__(*entry), member);  \

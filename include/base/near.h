@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which name was meant, where somebody has mistyped one. */
+/* Edit distance, used to suggest the intended name when the user mistypes one. */
 #pragma once
 
 #include <stddef.h>
@@ -7,10 +7,13 @@
 
 #include "base/array.h"
 
-#define NEAR_NAME_MAX 256 /* bytes, with the NUL; longer ones are near nothing */
-#define NEAR_LETTERS 3    /* our limit: more is another word */
+#define NEAR_NAME_MAX 256 /* bytes including the NUL; longer names never match */
+#define NEAR_LETTERS 3    /* our limit: largest distance that is treated as a typo */
 
-/** near_letters - how many must be changed, added or dropped to make @b of @a. */
+/**
+ * near_edit_distance - return the Levenshtein distance between @a and @b: the number of characters
+ * to change, insert or delete. Returns NEAR_NAME_MAX if either string is too long.
+ */
 static inline unsigned int near_letters(const char *a, const char *b)
 {
 	unsigned int row[NEAR_NAME_MAX];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Places for bpftrace and its kin (USDT, provider pathd): one nop each while nobody traces. Arguments are
- * computed all the same, so they are values that are at hand. Their meaning is in pathd(8).
+ * USDT probes (provider "pathd") for bpftrace and similar tools. A probe costs one nop while it is
+ * not traced. Its arguments are always evaluated, so pass only values that are already computed.
+ * pathd(8) documents the probes.
  */
 #pragma once
 

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Text from elsewhere: what of it may be shown. Source: RFC 3629, 4; Unicode, 23.2 and 23.3. */
+/* Sanitizing of untrusted UTF-8 text for display. Source: RFC 3629, 4; Unicode, 23.2 and 23.3. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* Not seen itself, but turns, breaks or hides what is: a name would look like another one. */
+/*
+ * Format characters are invisible, but reorder, break or hide other text. They could make one name
+ * look like another.
+ */
 static inline bool utf8_is_format(uint32_t code)
 {
 	return code == 0xad || code == 0x61c || code == 0x180e || (code >= 0x200b && code <= 0x200f) ||
@@ -15,12 +18,12 @@ static inline bool utf8_is_format(uint32_t code)
 }
 
 /**
- * utf8_printable - bytes of the UTF-8 character at @text.
- * @text: ends with a 0 byte, beyond which nothing is read
+ * utf8_printable - return the length in bytes of the printable UTF-8 character at @text.
+ * @text: NUL-terminated; nothing is read beyond the NUL
  *
- * Returns 1 to 4, or 0 for what is no character or must not reach a terminal: control characters
- * (C0, C1, delete), format characters (of direction, for one), overlong forms, surrogates,
- * numbers beyond Unicode, the end.
+ * Returns 1 to 4, or 0 if the bytes are invalid or unsafe for a terminal: control characters (C0,
+ * C1, DEL), format characters (such as direction marks), overlong forms, surrogates, code points
+ * beyond Unicode, and the terminating NUL.
  */
 static inline size_t utf8_printable(const char *text)
 {
@@ -36,7 +39,7 @@ static inline size_t utf8_printable(const char *text)
 			return 0;
 		code = code << 6 | (bytes[i] & 0x3fU);
 	}
-	/* C1 controls and overlong forms, surrogates, beyond Unicode. */
+	/* Reject C1 controls, overlong forms, surrogates and code points beyond Unicode. */
 	if ((length == 2 && code < 0xa0) || (length == 3 && code < 0x800) ||
 	    (length == 4 && (code < 0x10000 || code > 0x10ffff)) ||
 	    (code >= 0xd800 && code <= 0xdfff) || utf8_is_format(code))
@@ -44,7 +47,7 @@ static inline size_t utf8_printable(const char *text)
 	return length;
 }
 
-/** utf8_clean - each byte of @text that is not of a printable character becomes '?'. */
+/** utf8_clean - replace each byte that is not part of a printable character with '?'. */
 static inline void utf8_clean(char *text)
 {
 	while (*text != '\0') {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A file that others see with all of its text, or as it was. */
+/* Atomic file replacement: readers see either the old or the complete new content. */
 #pragma once
 
 #include <errno.h>
@@ -29,11 +29,11 @@ static inline int whole_file_fill(int fd, const char *text)
 }
 
 /**
- * whole_file_write - put @text into @path, whatever is there.
- * @at: the open folder of both paths, or AT_FDCWD
- * @fresh: where the file is written first, on the same file system; what is there goes
+ * whole_file_write - atomically create or replace @path with the content @text.
+ * @at: directory descriptor that both paths are relative to, or AT_FDCWD
+ * @fresh: temporary file on the same file system; an existing file of this name is removed
  *
- * Returns 0, or a negative errno and leaves @path as it was. Blocks until it is on disk.
+ * Returns 0, or a negative errno with @path unchanged. Blocks in fsync().
  */
 static inline int whole_file_write(int at, const char *fresh, const char *path, const char *text,
 				   mode_t mode)

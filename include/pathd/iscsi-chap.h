@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * CHAP as iSCSI uses it, one-way and mutual, with the rules against reflected challenges, equal
- * and short secrets and silent downgrades. Random bytes come from the caller.
+ * One-way and mutual CHAP authentication for iSCSI. This module rejects reflected challenges,
+ * identical or short secrets and silent downgrades. The caller supplies the random bytes.
  * Source: RFC 7143, 9.2.1 and 12.1.3; IANA "PPP Authentication Algorithms" for 6, 7 and 8.
  */
 #pragma once
@@ -12,36 +12,37 @@
 
 struct fault;
 
-/** CHAP_A numbers. */
+/** Values of the CHAP_A key. */
 enum iscsi_chap_algorithm {
 	ISCSI_CHAP_MD5 = 5,
 	ISCSI_CHAP_SHA1 = 6,
-	ISCSI_CHAP_SHA256 = 7, /* tgt takes 7 for SHA-1 and then refuses us: never in a first offer */
+	/* Never in the first offer: tgt treats 7 as SHA-1 and then rejects the login. */
+	ISCSI_CHAP_SHA256 = 7,
 	ISCSI_CHAP_SHA3_256 = 8,
 };
 
 #define ISCSI_CHAP_DIGEST_MAX    32   /* bytes of the longest response */
 #define ISCSI_CHAP_CHALLENGE_MAX 1024 /* RFC 7143, 12.1.3; istgt sends this much */
-#define ISCSI_CHAP_USER_MAX      223  /* our limit: node names are common user names */
+#define ISCSI_CHAP_USER_MAX      223  /* our limit: fits a node name, a common user name */
 #define ISCSI_CHAP_SECRET_MIN    12   /* 96 bits; RFC 7143, 9.2.1 */
-#define ISCSI_CHAP_SECRET_COMMON 16   /* longer ones only on request: some targets cut them */
+#define ISCSI_CHAP_SECRET_COMMON 16   /* longer needs an opt-in: some targets truncate */
 #define ISCSI_CHAP_SECRET_MAX    255
 #define ISCSI_CHAP_RANDOM_BYTES  (1 + ISCSI_CHAP_DIGEST_MAX) /* identifier and challenge */
 #define ISCSI_CHAP_OFFER_MAX     4
 
-/** Which authentication a login may end with; a mask. */
+/** Bit mask of the authentication methods that a login may use. */
 enum iscsi_auth_method {
 	ISCSI_AUTH_NONE = 1 << 0,
 	ISCSI_AUTH_CHAP = 1 << 1,
 };
 
-/** Exceptions to the rules on secrets that an administrator asked for; a mask. */
+/** Bit mask of the exceptions to the secret length rules that the administrator has enabled. */
 enum iscsi_chap_exception {
 	ISCSI_CHAP_ALLOW_SHORT_SECRET = 1 << 0, /* 1 .. 11 bytes */
 	ISCSI_CHAP_ALLOW_LONG_SECRET = 1 << 1,  /* 17 .. 255 bytes */
 };
 
-/** A name and secret for one direction. Borrowed: the owner keeps and wipes the bytes. */
+/** User name and secret for one direction. The caller owns the memory and wipes it. */
 struct iscsi_chap_credential {
 	const char *user;      /* NUL-terminated; 1 .. ISCSI_CHAP_USER_MAX bytes */
 	const uint8_t *secret; /* not NUL-terminated; NULL: no credential */
@@ -49,73 +50,81 @@ struct iscsi_chap_credential {
 };
 
 /**
- * How a login authenticates. Zeroed means: no authentication wanted (methods 0 counts as
- * ISCSI_AUTH_NONE).
+ * Authentication settings of a login. A zeroed struct means no authentication (methods 0 is treated
+ * as ISCSI_AUTH_NONE).
  */
 struct iscsi_auth {
-	unsigned int methods;    /* mask of iscsi_auth_method; CHAP alone: required */
+	unsigned int methods;    /* iscsi_auth_method mask; CHAP alone: CHAP is required */
 	unsigned int exceptions; /* mask of iscsi_chap_exception */
-	struct iscsi_chap_credential outgoing; /* we prove ourselves; needed for ISCSI_AUTH_CHAP */
-	struct iscsi_chap_credential incoming; /* the target proves itself: mutual, if secret != NULL.
-						  user NULL: any user name of the target is taken */
+	/* Authenticates the initiator. Required for ISCSI_AUTH_CHAP. */
+	struct iscsi_chap_credential outgoing;
+	/*
+	 * Authenticates the target: a non-NULL secret enables mutual CHAP. If user is NULL, any
+	 * user name is accepted.
+	 */
+	struct iscsi_chap_credential incoming;
 	uint8_t algorithms[ISCSI_CHAP_OFFER_MAX]; /* CHAP_A in order of preference */
 	size_t algorithm_count;                   /* 0: the default offer, 8,6,5 */
-	uint8_t random[ISCSI_CHAP_RANDOM_BYTES];  /* fresh for every login; used when mutual */
+	uint8_t random[ISCSI_CHAP_RANDOM_BYTES];  /* new for every login; for mutual CHAP */
 };
 
 /**
- * iscsi_auth_check - may a login start with @auth: secrets of legal and unequal value, names, known
- * algorithms without duplicates.
+ * iscsi_auth_check - validate @auth before a login.
  *
- * Returns 0, or -EINVAL with a sentence that never shows a secret.
+ * The secrets must have a valid length and differ from each other, the user names must be valid,
+ * and the algorithms must be known and not repeated.
+ *
+ * Returns 0, or -EINVAL with a message that never contains a secret.
  */
 int iscsi_auth_check(const struct iscsi_auth *auth, struct fault *fault);
 
 /**
- * iscsi_chap_offer - which algorithms to offer on the @attempt'th login after refusals.
- * @allowed: mask 1 << algorithm of those the administrator allows; 0: all
- * @proven: the algorithm the target accepted before, 0 if none: never offers weaker ones
- * @attempt: 0 for the first login, then one more after each refusal for authentication (0201)
- * @out: ISCSI_CHAP_OFFER_MAX numbers in order of preference
+ * iscsi_chap_offer - select the CHAP algorithms to offer in a login attempt.
+ * @allowed: mask of 1 << algorithm that the administrator allows; 0: all
+ * @proven: the algorithm that the target accepted earlier, or 0; weaker ones are never offered
+ * @attempt: 0 for the first login, incremented after each authentication failure (status 0201)
+ * @out: receives up to ISCSI_CHAP_OFFER_MAX algorithms in order of preference
  *
- * Attempts without memory: 8,6,5 (tgt, istgt and LIO each find one); then 7 alone (a target that
- * insists on SHA-256); then 5 alone (old LIO and Synology take no other offer).
- * Returns how many were written; 0: nothing is left to try.
+ * If @proven is 0, the attempts offer 8,6,5 (tgt, istgt and LIO each support one of these), then
+ * only 7 (for a target that requires SHA-256), then only 5 (old LIO and Synology targets accept no
+ * other offer).
+ *
+ * Returns the number of algorithms written, or 0 if no offer is left to try.
  */
 size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attempt,
 			uint8_t out[ISCSI_CHAP_OFFER_MAX]);
 
-/** Bytes of the algorithm's response, 0 if unknown. */
+/** Return the algorithm's response length in bytes, or 0 if the algorithm is unknown. */
 size_t iscsi_chap_digest_length(uint8_t algorithm);
 
-/** "MD5", "SHA1", "SHA-256", "SHA3-256" or "unknown". */
+/** Return "MD5", "SHA1", "SHA-256", "SHA3-256" or "unknown". */
 const char *iscsi_chap_algorithm_name(uint8_t algorithm);
 
 /**
- * iscsi_chap_response - H(identifier | secret | challenge).
- * @out: ISCSI_CHAP_DIGEST_MAX bytes, iscsi_chap_digest_length() of them written
+ * iscsi_chap_response - compute the CHAP response H(identifier | secret | challenge).
+ * @out: ISCSI_CHAP_DIGEST_MAX bytes, of which iscsi_chap_digest_length() are written
  *
- * Returns 0 or -EINVAL: unknown algorithm. Intermediate values are wiped.
+ * Returns 0, or -EINVAL if the algorithm is unknown. Intermediate values are wiped.
  */
 int iscsi_chap_response(uint8_t algorithm, uint8_t identifier,
 			const struct iscsi_chap_credential *credential, const uint8_t *challenge,
 			size_t challenge_length, uint8_t out[ISCSI_CHAP_DIGEST_MAX],
 			struct fault *fault);
 
-/** The progress of one exchange, inside one login. Set up by iscsi_chap_start(). */
+/** State of the CHAP exchange of one login. Initialized by iscsi_chap_start(). */
 struct iscsi_chap {
 	const struct iscsi_auth *auth; /* borrowed */
-	uint8_t algorithm;             /* chosen by the target; 0 before */
-	uint8_t our_identifier;        /* what we send as CHAP_I when mutual */
+	uint8_t algorithm;             /* chosen by the target; 0 until then */
+	uint8_t our_identifier;        /* the CHAP_I that we send in mutual CHAP */
 	uint8_t our_challenge_length;  /* bytes of auth->random after the identifier */
-	uint8_t expected[ISCSI_CHAP_DIGEST_MAX]; /* the target's right response when mutual */
-	uint8_t mirrored[ISCSI_CHAP_DIGEST_MAX]; /* what our own secret would give: a reflection */
+	uint8_t expected[ISCSI_CHAP_DIGEST_MAX]; /* mutual CHAP: the correct target response */
+	uint8_t mirrored[ISCSI_CHAP_DIGEST_MAX]; /* our own response, to detect reflection */
 };
 
-/** Begin an exchange. @auth: must stay until its end; its random bytes must be new. */
+/** Start an exchange. @auth must remain valid until it ends and must have new random bytes. */
 void iscsi_chap_start(struct iscsi_chap *chap, const struct iscsi_auth *auth);
 
-/** Forget all digests. Called by the login at its end, good or bad. */
+/** Wipe the stored digests. The login calls this when it succeeds or fails. */
 void iscsi_chap_wipe(struct iscsi_chap *chap);
 
 struct iscsi_text_writer;
@@ -125,23 +134,25 @@ int iscsi_chap_write_offer(const struct iscsi_chap *chap, struct iscsi_text_writ
 			   struct fault *fault);
 
 /**
- * iscsi_chap_answer - take the target's CHAP_A, CHAP_I and CHAP_C, append CHAP_N and CHAP_R, and
- * CHAP_I and CHAP_C when mutual.
- * @algorithm_text, @identifier_text, @challenge_text: values as received; NULL: the key was missing
+ * iscsi_chap_respond - respond to the target's challenge (CHAP_A, CHAP_I and CHAP_C).
+ * @algorithm_text, @identifier_text, @challenge_text: values as received; NULL if the key is
+ *   missing
  *
- * Returns 0 or
- *   -EACCES  algorithm not offered, or our own challenge came back
- *   -EPROTO  a key missing or malformed
+ * Appends CHAP_N and CHAP_R to @writer, and for mutual CHAP also our own CHAP_I and CHAP_C.
+ *
+ * Returns 0 or:
+ *   -EACCES  the algorithm was not offered, or the target reflected our own challenge
+ *   -EPROTO  a key is missing or malformed
  */
 int iscsi_chap_answer(struct iscsi_chap *chap, const char *algorithm_text,
 		      const char *identifier_text, const char *challenge_text,
 		      struct iscsi_text_writer *writer, struct fault *fault);
 
 /**
- * iscsi_chap_verify - judge the target's last word.
- * @user_text, @response_text: CHAP_N and CHAP_R; NULL: missing. Both must be missing unless mutual.
+ * iscsi_chap_verify - verify the target's final CHAP message.
+ * @user_text, @response_text: CHAP_N and CHAP_R; NULL if missing. One-way CHAP allows neither.
  *
- * Returns 0, -EACCES (missing, wrong name, wrong response, reflected response) or -EPROTO.
+ * Returns 0, -EACCES (missing key, wrong name, wrong or reflected response) or -EPROTO.
  */
 int iscsi_chap_verify(struct iscsi_chap *chap, const char *user_text, const char *response_text,
 		      struct fault *fault);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The iSCSI digest: CRC32C (polynomial 0x1EDC6F41, reflected), with isa-l.
+ * iSCSI header and data digests: CRC32C (polynomial 0x1EDC6F41, reflected), computed by isa-l.
  * Source: RFC 7143, 13.1 (digests), 7.8 (digest errors), and its Appendix A (test vectors).
  */
 #pragma once
@@ -12,18 +12,18 @@
 #define ISCSI_DIGEST_BYTES 4
 
 /**
- * A running digest. Begin with ISCSI_DIGEST_BEGIN, extend over any split of the bytes, end with
- * iscsi_digest_put() or iscsi_digest_matches().
+ * Initial value of a running digest. Pass the data to iscsi_digest_extend() in pieces of any size,
+ * then call iscsi_digest_put() or iscsi_digest_matches().
  */
 #define ISCSI_DIGEST_BEGIN 0xffffffffU
 
-/** Extend a running digest by @length bytes; 0 is fine. */
+/** Extend a running digest by @length bytes. @length may be 0. */
 uint32_t iscsi_digest_extend(uint32_t running, const void *bytes, size_t length);
 
-/** Extend by @count (0 .. 3) zero bytes of padding. */
+/** Extend a running digest by @count (0 .. 3) zero bytes of padding. */
 uint32_t iscsi_digest_pad(uint32_t running, uint32_t count);
 
-/** The four bytes on the wire: least significant first. */
+/** Finalize the digest and store its four bytes at @wire, least significant byte first. */
 static inline void iscsi_digest_put(uint8_t *wire, uint32_t running)
 {
 	const uint32_t digest = ~running;
@@ -34,7 +34,7 @@ static inline void iscsi_digest_put(uint8_t *wire, uint32_t running)
 	wire[3] = (uint8_t)(digest >> 24);
 }
 
-/** Are these the four bytes of the wire? */
+/** Return true if the four received bytes at @wire match the running digest. */
 static inline bool iscsi_digest_matches(const uint8_t *wire, uint32_t running)
 {
 	const uint32_t digest = (uint32_t)wire[0] | (uint32_t)wire[1] << 8 |

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What things are called in iSCSI: node names, portal addresses, ISIDs.
- * Pure text work: nothing here resolves a host name or blocks or allocates.
- * Source: RFC 7143, 4.2.7 (names), 11.12.5 (ISID), 13.8 (TargetAddress); RFC 3722 (folding).
+ * Parsing, validation and formatting of iSCSI node names, portal addresses and ISIDs. These
+ * functions do not resolve host names, block or allocate.
+ * Source: RFC 7143, 4.2.7 (names), 11.12.5 (ISID), 13.8 (TargetAddress); RFC 3722 (case folding).
  */
 #pragma once
 
@@ -16,83 +16,99 @@ struct fault;
 #define ISCSI_NAME_SIZE (ISCSI_NAME_MAX + 1)
 
 /**
- * iscsi_name_fold - make a node name that a person wrote canonical: A-Z become a-z, then checked.
- * The hexadecimal digits of eui. and naa. names keep their case, as targets compare bytes.
- * @text: NUL-terminated; for configuration and commands, never for what came over the wire
- * @out: ISCSI_NAME_SIZE bytes; untouched on failure; may be @text itself
+ * iscsi_name_fold - convert a node name to lower case and validate it.
+ * @text: NUL-terminated name from the configuration or a command, never one received from a target
+ * @out: ISCSI_NAME_SIZE bytes; unchanged on failure; may be the same buffer as @text
  *
- * Returns 0, or -EINVAL with the reason (empty, too long, which character, which form) in @fault.
+ * The hex digits of eui. and naa. names keep their case, because targets compare names bytewise.
+ *
+ * Returns 0, or -EINVAL with the reason (empty, too long, bad character, bad format) in @fault.
  */
 int iscsi_name_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault);
 
 /**
- * iscsi_target_fold - by which name a target is known here, whoever wrote it. Storage is sold with capital
- * letters and '_' in the names of its targets, which RFC 3722 does not allow, and compares bytes: so a target gets
- * its name as it spells it, and this one is for comparing.
+ * iscsi_target_fold - normalize a target name from any source, so that it can be compared.
  *
- * As iscsi_name_fold(), but '_' is allowed, too.
+ * Like iscsi_name_fold(), but also allows '_'. Some arrays have upper-case letters and '_' in their
+ * target names, although RFC 3722 forbids this, and compare names bytewise. So send a target its
+ * own spelling of the name, and use the normalized name only for comparison.
  */
 int iscsi_target_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault *fault);
 
 /**
- * iscsi_name_check - is @text a canonical node name: iqn.yyyy-mm.…, eui. + 16 hex, naa. + 16 or 32 hex.
- * Allowed are a-z 0-9 - . : and bytes >= 0x80 are refused. Upper case is refused too: fold first.
- * Hex digits of eui. and naa. names may be upper case, as targets send them so.
+ * iscsi_name_check - check that @text is a canonical node name.
+ *
+ * The valid formats are iqn.yyyy-mm.…, eui. with 16 hex digits, and naa. with 16 or 32 hex digits.
+ * The valid characters are a-z, 0-9, '-', '.' and ':'. Bytes >= 0x80 and upper case are rejected,
+ * so call iscsi_name_fold() first. The hex digits of eui. and naa. names may be upper case, because
+ * targets send them that way.
  *
  * Returns 0, or -EINVAL with the reason in @fault.
  */
 int iscsi_name_check(const char *text, struct fault *fault);
 
 /**
- * iscsi_name_of_host - an initiator name in the host's own domain: iqn.2026-12.org.example:node1
- * @host: its full name, node1.example.org
- * @year, @month: now, when the domain is surely its owner's; 1 .. 12
- * @out: ISCSI_NAME_SIZE bytes; untouched on failure
+ * iscsi_name_of_host - build an initiator name such as iqn.2026-12.org.example:node1.
+ * @host: fully qualified host name, such as node1.example.org
+ * @year, @month: the current date, on which the domain is known to be owned; @month is 1 .. 12
+ * @out: ISCSI_NAME_SIZE bytes; unchanged on failure
  *
- * Returns 0, or with the reason in @fault -EINVAL (not a host name, or too long), or -ENOENT (no
- * domain, or one that everybody may use, as localdomain or lan: another host can have the same name).
+ * Returns 0, or a negative errno with the reason in @fault:
+ *   -EINVAL  @host is not a host name or is too long
+ *   -ENOENT  @host has no domain, or a private one such as localdomain or lan, so that another host
+ *       could have the same name
  */
 int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
 		       char out[ISCSI_NAME_SIZE], struct fault *fault);
 
 /**
- * iscsi_name_local - a locally assigned name of chance alone: naa.3 and 15 hex digits.
- * @random: its low 60 bits count. Source: T10 SPC-6, NAA designator format; RFC 3980.
+ * iscsi_name_local - build a random, locally assigned name: "naa.3" and 15 hex digits.
+ * @random: the low 60 bits are used
+ *
+ * Source: T10 SPC-6, NAA designator format; RFC 3980.
  */
 void iscsi_name_local(uint64_t random, char out[ISCSI_NAME_SIZE]);
 
 #define ISCSI_PORT_DEFAULT 3260
 #define ISCSI_HOST_SIZE    256 /* a DNS name (253) or an address text, and the NUL */
-/** Room for any formatted address: brackets, ':' port, ',' tag, NUL. */
+/** Buffer size for any formatted address, including brackets, ":port", ",tag" and the NUL. */
 #define ISCSI_ADDRESS_TEXT_SIZE (ISCSI_HOST_SIZE + 16)
 
-/** A portal's address as text, not yet resolved. Holds no pointers; compare with iscsi_address_equal(). */
+/** An unresolved portal address. It holds no pointers. Compare it with iscsi_address_equal(). */
 struct iscsi_address {
-	char host[ISCSI_HOST_SIZE]; /* DNS name, IPv4, or IPv6 without brackets; folded but for a zone */
+	/*
+	 * DNS name, IPv4 address, or IPv6 address without brackets. Lower case except for a zone.
+	 */
+	char host[ISCSI_HOST_SIZE];
 	uint16_t port;              /* 1 .. 65535 */
 	bool has_tag;               /* a target portal group tag was given */
 	uint16_t tag;               /* valid if has_tag */
 };
 
 /**
- * iscsi_address_parse - read `host[:port][,tag]`; IPv6 hosts in brackets (bare IPv6 with no port is
- * accepted too). No white space. The port defaults to 3260.
- * @out: untouched on failure
+ * iscsi_address_parse - parse `host[:port][,tag]`.
+ * @out: unchanged on failure
+ *
+ * An IPv6 address needs brackets unless it has no port. White space is not allowed. The port
+ * defaults to 3260.
  *
  * Returns 0, or -EINVAL with the reason in @fault.
  */
 int iscsi_address_parse(const char *text, struct iscsi_address *out, struct fault *fault);
 
 /**
- * iscsi_address_check - can there be such a host? For what is added: whatever is on record can be removed.
- * No name of a host ends in a number (RFC 3696, 2), so 10.0.0.300 is an address with a mistake.
+ * iscsi_address_check - reject a host that looks like an IP address but is not a valid one.
+ *
+ * A host name never ends in a numeric label (RFC 3696, 2), so 10.0.0.300 is a mistyped address. Use
+ * this check for new addresses only, so that any stored address can still be removed.
  *
  * Returns 0, or -EINVAL with the reason in @fault.
  */
 int iscsi_address_check(const struct iscsi_address *address, struct fault *fault);
 
 /**
- * iscsi_address_format - write `host:port` (IPv6 in brackets), and `,tag` if @with_tag and it has one.
+ * iscsi_address_format - format an address as `host:port`, with an IPv6 host in brackets.
+ * @with_tag: append `,tag` if the address has a tag
  * @text: ISCSI_ADDRESS_TEXT_SIZE bytes
  *
  * Returns @text.
@@ -100,31 +116,33 @@ int iscsi_address_check(const struct iscsi_address *address, struct fault *fault
 char *iscsi_address_format(const struct iscsi_address *address, bool with_tag,
 			   char text[ISCSI_ADDRESS_TEXT_SIZE]);
 
-/** Same host text and port; the tag does not count. */
+/** Return true if host and port are equal. The tag is ignored. */
 bool iscsi_address_equal(const struct iscsi_address *a, const struct iscsi_address *b);
 
 #define ISCSI_ISID_TEXT_SIZE 13 /* 12 hex digits and the NUL */
 
-/** An initiator session id as it stands on the wire (bytes 8-13 of a Login Request). */
+/** An initiator session ID in wire format (bytes 8-13 of a Login Request). */
 struct iscsi_isid {
 	uint8_t bytes[6];
 };
 
 /**
- * iscsi_isid_make - format 10b ("random"): B and C are the host's 24 random bits, D the slot.
- * @random: low 24 bits are used; drawn once per host and stored, so that ISIDs never change
- * @qualifier: the slot: which of the sessions to one target this is
+ * iscsi_isid_make - build an ISID of format 10b ("random").
+ * @random: the low 24 bits become fields B and C; generated once per host and stored, so that ISIDs
+ *   never change
+ * @qualifier: field D; the slot number that distinguishes the sessions to one target
  */
 struct iscsi_isid iscsi_isid_make(uint32_t random, uint16_t qualifier);
 
-/** iscsi_isid_format - 12 lower-case hex digits. Returns @text. */
+/** iscsi_isid_format - format an ISID as 12 lower-case hex digits. Returns @text. */
 char *iscsi_isid_format(const struct iscsi_isid *isid, char text[ISCSI_ISID_TEXT_SIZE]);
 
 /**
- * iscsi_isid_parse - read 12 hex digits, upper or lower case. The reserved format 11b is refused.
- * Returns 0, or -EINVAL with the reason in @fault; @out is untouched then.
+ * iscsi_isid_parse - parse 12 hex digits of either case. The reserved format 11b is rejected.
+ *
+ * Returns 0, or -EINVAL with the reason in @fault and @out unchanged.
  */
 int iscsi_isid_parse(const char *text, struct iscsi_isid *out, struct fault *fault);
 
-/** All six bytes. */
+/** Return true if all six bytes are equal. */
 bool iscsi_isid_equal(const struct iscsi_isid *a, const struct iscsi_isid *b);

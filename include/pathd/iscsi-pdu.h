@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * iSCSI PDUs: every one an initiator sends is encoded here, every one it receives is decoded
- * here, with all lengths and reserved codes checked; the state machines see legal values only.
+ * Encoders for the iSCSI PDUs that an initiator sends, and decoders for those that it receives. The
+ * decoders check all lengths and reserved codes, so the state machines see only valid values.
  * Source: RFC 7143, section 11 (layouts), 4.2.2 (sequence numbers); RFC 7144 for the task
  * management functions 9 to 12.
  *
- * A PDU is: basic header segment (BHS, 48 bytes), additional header segments (AHS), header
- * digest, data segment padded to four bytes, data digest. The functions below know the BHS and
- * the AHS; digests are iscsi-digest.h, the data segment belongs to the caller. All numbers are
- * in host order. Nothing here allocates, blocks or keeps a pointer.
+ * A PDU consists of a basic header segment (BHS, 48 bytes), additional header segments (AHS), a
+ * header digest, a data segment padded to four bytes, and a data digest. These functions handle the
+ * BHS and the AHS. Digests are in iscsi-digest.h, and the caller handles the data segment. All
+ * numbers in the structs are in host byte order. No function allocates, blocks or stores a pointer.
  */
 #pragma once
 
@@ -50,39 +50,40 @@ enum iscsi_opcode {
 	ISCSI_OPCODE_REJECT = 0x3f,
 };
 
-/** The lengths of one PDU, from its first 8 bytes. */
+/** The opcode and segment lengths of a PDU, decoded from its first 8 bytes. */
 struct iscsi_frame {
-	enum iscsi_opcode opcode; /* one that a target sends */
+	enum iscsi_opcode opcode; /* always a target opcode */
 	uint32_t ahs_bytes;	  /* 0 .. 1020, a multiple of four */
 	uint32_t data_bytes;	  /* 0 .. max_data_bytes, without padding */
 };
 
 /**
- * iscsi_frame_decode - what follows this BHS, and may it?
- * @bhs: 48 bytes from a target
- * @max_data_bytes: the MaxRecvDataSegmentLength we declared (512 .. 2^24-1), or the default 8192
- *	during login
+ * iscsi_frame_decode - decode and validate the opcode and segment lengths of a BHS.
+ * @bhs: 48 bytes received from a target
+ * @max_data_bytes: the MaxRecvDataSegmentLength that we declared (512 .. 2^24-1), or the default
+ *   8192 during login
  *
- * Returns 0, or -EPROTO: the opcode is none a target sends, or the data segment is longer than
- * we allow.
+ * Returns 0, or -EPROTO if the opcode is not a target opcode or the data segment is too long.
  */
 int iscsi_frame_decode(struct iscsi_frame *frame, const uint8_t *bhs, uint32_t max_data_bytes,
 		       struct fault *fault);
 
-/** The word for logs: "Login Response", …; "PDU" for an unknown opcode. Never NULL. */
+/** Return the opcode's name for logs, such as "Login Response", or "PDU" if it is unknown. */
 const char *iscsi_opcode_name(unsigned int opcode);
 
-/* ---- what the initiator sends -------------------------------------------------------------
- * Every encode function writes the whole BHS (48 bytes, reserved fields zero). @data_bytes is
- * the length of the data segment that the caller sends behind it, without padding.
+/*
+ * ---- PDUs that the initiator sends ----
+ *
+ * Every encode function writes the whole BHS (48 bytes, with reserved fields zeroed). @data_bytes
+ * is the length, without padding, of the data segment that the caller sends after the header.
  */
 
-/** A ping, or the answer to one. RFC 7143, 11.18. */
+/** A ping, or the reply to a target's ping. RFC 7143, 11.18. */
 struct iscsi_nop_out {
 	bool immediate;
-	uint64_t lun;	/* copied from the NOP-In it answers, else 0 */
-	uint32_t itt;	/* ISCSI_TAG_NONE: no answer wanted */
-	uint32_t ttt;	/* of the NOP-In it answers, else ISCSI_TAG_NONE */
+	uint64_t lun;	/* in a reply, copied from the NOP-In; otherwise 0 */
+	uint32_t itt;	/* ISCSI_TAG_NONE: no reply is requested */
+	uint32_t ttt;	/* in a reply, copied from the NOP-In; otherwise ISCSI_TAG_NONE */
 	uint32_t cmd_sn;
 	uint32_t exp_stat_sn;
 	uint32_t data_bytes;
@@ -107,19 +108,19 @@ struct iscsi_scsi_command {
 	enum iscsi_attribute attribute;
 	uint64_t lun;  /* the eight bytes of the SAM LUN as one big-endian number */
 	uint32_t itt;
-	uint32_t expected_bytes; /* EDTL; of the write when both read and write */
+	uint32_t expected_bytes; /* EDTL; the write length if bidirectional */
 	uint32_t cmd_sn;
 	uint32_t exp_stat_sn;
 	const uint8_t *cdb;
-	uint32_t cdb_bytes; /* 1 .. ISCSI_CDB_BYTES_MAX; above 16 goes to an AHS */
-	uint32_t bidi_read_bytes; /* with read and write: expected read length, in an AHS */
+	uint32_t cdb_bytes; /* 1 .. ISCSI_CDB_BYTES_MAX; bytes beyond 16 go in an AHS */
+	uint32_t bidi_read_bytes; /* if bidirectional: expected read length, sent in an AHS */
 	uint32_t data_bytes; /* immediate data */
 };
 /**
- * iscsi_scsi_command_encode - BHS and AHS.
- * @bytes: room for ISCSI_COMMAND_BYTES_MAX, or 48 when no AHS is needed
+ * iscsi_scsi_command_encode - encode the BHS and AHS of a SCSI Command.
+ * @bytes: buffer of ISCSI_COMMAND_BYTES_MAX bytes, or of 48 if no AHS is needed
  *
- * Returns the bytes written: 48 and more, a multiple of four.
+ * Returns the number of bytes written, which is at least 48 and a multiple of four.
  */
 size_t iscsi_scsi_command_encode(uint8_t *bytes, const struct iscsi_scsi_command *pdu);
 
@@ -145,7 +146,7 @@ struct iscsi_task_request {
 	enum iscsi_task_function function;
 	uint64_t lun;	      /* 0 for functions without a LUN */
 	uint32_t itt;
-	uint32_t ref_itt;     /* ISCSI_TAG_NONE unless the function is about one task */
+	uint32_t ref_itt;     /* ISCSI_TAG_NONE unless the function refers to one task */
 	uint32_t cmd_sn;
 	uint32_t exp_stat_sn;
 	uint32_t ref_cmd_sn;  /* of the task to abort */
@@ -163,7 +164,7 @@ enum iscsi_stage {
 /** RFC 7143, 11.12. Always immediate, versions 0. */
 struct iscsi_login_request {
 	bool transit;
-	bool more; /* the C bit: the text goes on in the next request */
+	bool more; /* the C bit: the text continues in the next request */
 	enum iscsi_stage stage;
 	enum iscsi_stage next_stage; /* encoded only with transit */
 	uint8_t isid[6];
@@ -229,7 +230,7 @@ enum iscsi_snack_type {
 	ISCSI_SNACK_R_DATA = 3,
 };
 
-/** RFC 7143, 11.16; error recovery level 1 and up, so pathd itself never sends it. */
+/** RFC 7143, 11.16. pathd never sends it, because it requires error recovery level 1 or higher. */
 struct iscsi_snack_request {
 	enum iscsi_snack_type type;
 	uint64_t lun;
@@ -237,21 +238,23 @@ struct iscsi_snack_request {
 	uint32_t ttt; /* the SNACK tag for R-Data, the TTT for a DataACK */
 	uint32_t exp_stat_sn;
 	uint32_t begin; /* BegRun */
-	uint32_t length; /* RunLength; 0: all from begin on */
+	uint32_t length; /* RunLength; 0: everything starting at begin */
 };
 void iscsi_snack_request_encode(uint8_t *bhs, const struct iscsi_snack_request *pdu);
 
-/* ---- what the initiator receives ----------------------------------------------------------
- * Every decode function reads 48 bytes whose opcode is the right one (iscsi_frame_decode said
- * so; else -EPROTO) and returns 0, or -EPROTO with what is wrong. @pdu is written only on
- * success. Reserved fields are ignored, reserved codes refused.
+/*
+ * ---- PDUs that the initiator receives ----
+ *
+ * Every decode function reads a 48-byte BHS and returns 0, or -EPROTO with the reason in @fault.
+ * The opcode, known from iscsi_frame_decode(), must match the function. @pdu is written only on
+ * success. Reserved fields are ignored, and reserved codes are rejected.
  */
 
 /** RFC 7143, 11.19. */
 struct iscsi_nop_in {
 	uint64_t lun;
-	uint32_t itt; /* ISCSI_TAG_NONE: not the answer to a ping */
-	uint32_t ttt; /* not ISCSI_TAG_NONE: the target wants an answer */
+	uint32_t itt; /* ISCSI_TAG_NONE: not a reply to our ping */
+	uint32_t ttt; /* not ISCSI_TAG_NONE: the target requests a reply */
 	uint32_t stat_sn;
 	uint32_t exp_cmd_sn;
 	uint32_t max_cmd_sn;
@@ -262,7 +265,7 @@ int iscsi_nop_in_decode(struct iscsi_nop_in *pdu, const uint8_t *bhs, struct fau
 /** Residuals of a SCSI Response or a Data-In with status. RFC 7143, 11.4.5, 11.7.3. */
 struct iscsi_residual {
 	uint32_t underflow_bytes; /* expected but not transferred; 0 when none */
-	uint32_t overflow_bytes;  /* more than expected; at most one of both is not 0 */
+	uint32_t overflow_bytes;  /* more than expected; at most one field is nonzero */
 };
 
 /** iSCSI service response. RFC 7143, 11.4.3; 80h-ffh: vendor specific. */
@@ -286,12 +289,14 @@ int iscsi_scsi_response_decode(struct iscsi_scsi_response *pdu, const uint8_t *b
 			       struct fault *fault);
 
 /**
- * iscsi_sense_find - the sense data in the data segment of a SCSI Response or an Async Message.
- * @data: @data_bytes bytes; RFC 7143, 11.4.7: SenseLength (2), sense, response data
+ * iscsi_sense_find - locate the sense data in a SCSI Response or an Async Message.
+ * @data: the data segment of @data_bytes bytes: SenseLength (2 bytes), sense data, response data
+ *   (RFC 7143, 11.4.7)
  *
- * Returns the length of the sense data and its place in @sense; 0 (and NULL) when there is none.
- * A SenseLength beyond the segment is cut to what is there: a wrong length must not hide the
+ * A SenseLength that exceeds the segment is clamped, so that a wrong length does not hide the sense
  * key.
+ *
+ * Returns the length of the sense data and sets *sense, or returns 0 and sets it to NULL.
  */
 size_t iscsi_sense_find(const uint8_t *data, size_t data_bytes, const uint8_t **sense);
 
@@ -320,7 +325,7 @@ struct iscsi_task_response {
 int iscsi_task_response_decode(struct iscsi_task_response *pdu, const uint8_t *bhs,
 			       struct fault *fault);
 
-/** RFC 7143, 11.13. The decoder refuses a reserved stage, and T together with C. */
+/** RFC 7143, 11.13. The decoder rejects a reserved stage, and the T bit together with the C bit. */
 struct iscsi_login_response {
 	bool transit;
 	bool more; /* the C bit */
@@ -334,14 +339,14 @@ struct iscsi_login_response {
 	uint32_t stat_sn;
 	uint32_t exp_cmd_sn;
 	uint32_t max_cmd_sn;
-	uint8_t status_class; /* 0 .. 3; with another than 0 the stages mean nothing */
+	uint8_t status_class; /* 0 .. 3; the stage fields are valid only if it is 0 */
 	uint8_t status_detail;
 	uint32_t data_bytes;
 };
 int iscsi_login_response_decode(struct iscsi_login_response *pdu, const uint8_t *bhs,
 				struct fault *fault);
 
-/** RFC 7143, 11.11. The decoder refuses F together with C, and F with a TTT. */
+/** RFC 7143, 11.11. The decoder rejects the F bit together with the C bit or with a TTT. */
 struct iscsi_text_response {
 	bool final;
 	bool more; /* the C bit */
@@ -370,7 +375,7 @@ struct iscsi_data_in {
 	uint32_t max_cmd_sn;
 	uint32_t data_sn;
 	uint32_t offset;
-	struct iscsi_residual residual; /* valid with has_status, else zero */
+	struct iscsi_residual residual; /* valid with has_status, otherwise zero */
 	uint32_t data_bytes;
 };
 int iscsi_data_in_decode(struct iscsi_data_in *pdu, const uint8_t *bhs, struct fault *fault);
@@ -397,12 +402,12 @@ struct iscsi_logout_response {
 int iscsi_logout_response_decode(struct iscsi_logout_response *pdu, const uint8_t *bhs,
 				 struct fault *fault);
 
-/** Ready To Transfer. RFC 7143, 11.8. The decoder refuses a length of 0 and a reserved TTT. */
+/** Ready To Transfer. RFC 7143, 11.8. The decoder rejects a length of 0 and a reserved TTT. */
 struct iscsi_r2t {
 	uint64_t lun;
 	uint32_t itt;
 	uint32_t ttt;
-	uint32_t stat_sn; /* the next one; an R2T does not advance it */
+	uint32_t stat_sn; /* the next StatSN; an R2T does not advance it */
 	uint32_t exp_cmd_sn;
 	uint32_t max_cmd_sn;
 	uint32_t r2t_sn;
@@ -418,7 +423,7 @@ enum iscsi_async_event {
 	ISCSI_ASYNC_CONNECTION_DROP = 2,   /* parameter1 CID, 2 Time2Wait, 3 Time2Retain */
 	ISCSI_ASYNC_SESSION_DROP = 3,	   /* parameter2 Time2Wait, 3 Time2Retain */
 	ISCSI_ASYNC_RENEGOTIATE = 4,	   /* within parameter3 seconds */
-	ISCSI_ASYNC_TASKS_TERMINATED = 5,  /* all of the LUN; RFC 7143, 4.2.3.4 */
+	ISCSI_ASYNC_TASKS_TERMINATED = 5,  /* all tasks of the LUN; RFC 7143, 4.2.3.4 */
 	ISCSI_ASYNC_VENDOR = 255,
 };
 
@@ -453,8 +458,8 @@ enum iscsi_reject_reason {
 };
 
 /**
- * RFC 7143, 11.17. The data segment is the rejected BHS (48 bytes or more; the decoder refuses
- * less). An unknown reason is passed on as its number.
+ * RFC 7143, 11.17. The data segment holds the rejected BHS, so the decoder requires at least 48
+ * bytes. An unknown reason code is passed through.
  */
 struct iscsi_reject {
 	uint8_t reason; /* enum iscsi_reject_reason, or another number */

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The full-feature phase of one iSCSI connection (a session with one connection, error recovery
- * level 0) as a state machine that owns no socket and no clock. One allocation when it is made,
- * none per I/O. Not thread safe: one thread at a time.
+ * The full-feature phase of an iSCSI session (one connection, error recovery level 0), as a state
+ * machine without socket or clock. It allocates once at creation and never per I/O. It is not
+ * thread safe: only one thread at a time may use a session.
  *
- *	submit commands while iscsi_session_room() > 0
- *	send:     count = gather(iov); n = sendmsg(iov); sent(n)      - nothing in between
- *	receive:  k = direct(iov); n = readv(iov[k] + staging); received_direct(n's first part);
- *	          do receive(rest of staging) while it yields an event
- *	time:     once per pass, after receiving: do tick() while it yields an event
- *	          sleep until next_deadline_ms()
- *	the end:  a negative return, or the socket's death: close it, take lost() tasks back, free
+ * Usage (the functions have the prefix iscsi_session_):
+ * - Submit commands while room() > 0.
+ * - To send, call gather(), sendmsg() and sent(), with no other call on the session in between.
+ * - To receive, call direct(), then readv() into its iovecs followed by a staging buffer. Report
+ *   the bytes in the iovecs with received_direct(). Pass the staging buffer to receive(), and
+ *   repeat while that returns an event.
+ * - Once per loop iteration, after receiving, call tick() until it returns no event. Then sleep
+ *   until next_deadline_ms().
+ * - After a negative return value or a socket error, close the socket, collect the outstanding
+ *   tasks with lost(), and free the session.
  *
- * Data is never kept here: Data-In is copied from the staging buffer to the caller's buffer (or
- * read right into it, "direct"), Data-Out is sent from it. A task's buffers must stay until it
- * comes back: in ISCSI_EVENT_TASK_DONE, or by iscsi_session_lost().
+ * The session does not buffer data. Data-In is copied from the staging buffer to the task's
+ * buffers, or is read into them directly. Data-Out is sent from the task's buffers. The buffers
+ * must remain valid until ISCSI_EVENT_TASK_DONE or iscsi_session_lost() returns the task.
  * Source: RFC 7143, 4.2 (sequencing), 4.6 (sessions), 7 (errors), 11 (PDUs), 13 (parameters).
  */
 #pragma once
@@ -31,48 +34,58 @@ struct iscsi_negotiated;
 struct iscsi_session;
 
 #define ISCSI_SESSION_SLOTS_MAX 4096
-#define ISCSI_SESSION_R2T_MAX 256 /* our limit for MaxOutstandingR2T; records cost 32 bytes each */
-#define ISCSI_SESSION_IOV_MIN 8	  /* gather() wants at least this many */
+#define ISCSI_SESSION_R2T_MAX 256 /* our limit for MaxOutstandingR2T; 32 bytes per R2T */
+#define ISCSI_SESSION_IOV_MIN 8	  /* minimum number of iovecs for gather() */
 #define ISCSI_TIMEOUT_CLASSES 4
-#define ISCSI_DIRECT_BYTES_MIN 16384 /* from here on reading to the place beats a copy */
+#define ISCSI_DIRECT_BYTES_MIN 16384 /* from this size, a direct read is faster than a copy */
 
-/** Milliseconds. */
+/** Timeouts of a session, in milliseconds. */
 struct iscsi_session_timers {
-	/** Nothing received for so long while something is awaited: dead. 100 .. 600000. */
+	/**
+	 * The session fails if it expects a response and receives nothing for this long. 100 ..
+	 * 600000.
+	 */
 	uint32_t path_timeout_ms;
-	/** Ping after so much silence; earlier (half of path_timeout_ms) while tasks wait. 1 .. 600000. */
+	/**
+	 * Send a ping after receiving nothing for this long, or after half of path_timeout_ms if
+	 * that is shorter and tasks are outstanding. 1 .. 600000.
+	 */
 	uint32_t nop_interval_ms;
-	/** An abort or logout is answered within this, or has failed. 1 .. 600000. */
+	/** Timeout for the response to an abort or a logout. 1 .. 600000. */
 	uint32_t management_timeout_ms;
 };
 
 struct iscsi_session_config {
-	uint32_t slots;		/* tasks outstanding at most; 1 .. ISCSI_SESSION_SLOTS_MAX */
+	uint32_t slots;		/* maximum outstanding tasks; 1 .. ISCSI_SESSION_SLOTS_MAX */
 	uint32_t cdb_bytes_max; /* longest CDB; 16 .. ISCSI_CDB_BYTES_MAX */
 	struct iscsi_session_timers timers;
 };
 
 /**
- * iscsi_session_new - begin the full-feature phase.
- * @negotiated: what the login achieved; copied as needed
+ * iscsi_session_new - create a session in the full-feature phase.
+ * @negotiated: the result of the login; the needed values are copied
  * @out: free it with iscsi_session_free()
  *
- * Returns 0, or a negative errno in @fault: -EINVAL (a value out of range; error recovery level
- * above 0, data out of order), -ENOMEM. Of the block (some
- * hundred bytes per slot) only what was used once is ever touched: idle, one or two pages.
+ * The session is one allocation of a few hundred bytes per slot. Memory is touched only when it is
+ * first used, so an idle session occupies one or two pages.
+ *
+ * Returns 0, or the negative errno recorded in @fault: -EINVAL (a value out of range, an error
+ * recovery level above 0, or out-of-order data) or -ENOMEM.
  */
 int iscsi_session_new(const struct iscsi_session_config *config,
 		      const struct iscsi_negotiated *negotiated, struct iscsi_session **out,
 		      struct fault *fault);
 
 /**
- * iscsi_session_free - NULL is fine. Tasks not taken back by iscsi_session_lost() are forgotten.
- * iscsi_session_freep is for cleanup().
+ * iscsi_session_free - free a session. NULL is allowed.
+ *
+ * Tasks that were not collected with iscsi_session_lost() are discarded. iscsi_session_freep() is
+ * for cleanup().
  */
 void iscsi_session_free(struct iscsi_session *session);
 void iscsi_session_freep(struct iscsi_session **session);
 
-/** New timers, in force from the next tick on. The ranges are the caller's duty (asserted). */
+/** Change the timeouts, effective from the next tick. The caller must validate the ranges. */
 void iscsi_session_retime(struct iscsi_session *session, const struct iscsi_session_timers *timers);
 
 /* ---- tasks ---- */
@@ -83,87 +96,101 @@ enum iscsi_direction {
 	ISCSI_DIRECTION_WRITE,
 };
 
-/** One SCSI command. Everything but the buffers (and, see there, @data) is copied by submit. */
+/** A SCSI command. iscsi_session_submit() copies everything except the buffers (see @data). */
 struct iscsi_command {
 	uint64_t lun; /* the eight bytes of the SAM LUN as one big-endian number */
 	const uint8_t *cdb;
-	uint32_t cdb_bytes; /* 1 .. cdb_bytes_max; above 16 goes by AHS */
+	uint32_t cdb_bytes; /* 1 .. cdb_bytes_max; bytes beyond 16 go in an AHS */
 	enum iscsi_direction direction;
 	enum iscsi_attribute attribute;
 	uint32_t expected_bytes; /* EDTL; 0 exactly when direction is NONE */
 	/**
-	 * The buffers; together at least expected_bytes. The array itself must stay valid like the
-	 * buffers when data_count is above 1; a single one is copied.
+	 * The data buffers, at least expected_bytes in total. If data_count is above 1, the array
+	 * must remain valid as long as the buffers. A single iovec is copied.
 	 */
 	const struct iovec *data;
 	uint32_t data_count;
-	/** Monotonic; 0: none. Within a class they should not decrease (else the insert is O(n)). */
+	/**
+	 * Monotonic time; 0: none. Insertion is O(n) if deadlines decrease within a timeout class.
+	 */
 	uint64_t deadline_ms;
 	uint8_t timeout_class; /* 0 .. ISCSI_TIMEOUT_CLASSES - 1 */
-	void *cookie; /* comes back in events; never looked at */
+	void *cookie; /* opaque; returned in events */
 };
 
 /**
- * iscsi_session_room - commands that submit would take now: the smaller of free slots and the
- * target's command window. 0 after logout() or a failure. O(1).
+ * iscsi_session_room - return the number of commands that can be submitted now.
+ *
+ * This is the smaller of the number of free slots and the target's command window. It is 0 after
+ * iscsi_session_logout() or a failure. Runs in O(1).
  */
 uint32_t iscsi_session_room(const struct iscsi_session *session);
 
 /**
- * iscsi_session_submit - queue one command; it goes out with the next gather.
- * @task: its handle (the ITT, never ISCSI_TAG_NONE), for iscsi_session_abort(); may be NULL
+ * iscsi_session_submit - queue a command for the next iscsi_session_gather().
+ * @task: receives the handle for iscsi_session_abort() (the ITT, never ISCSI_TAG_NONE); may be NULL
  *
- * Returns 0, or -EAGAIN: no slot or the command window is closed, -ESHUTDOWN: logged out or
- * failed. A wrong @command is a bug (assert). Commands are sent in the order of submission.
+ * Commands are sent in the order of submission. An invalid @command fails an assertion.
+ *
+ * Returns 0, -EAGAIN if no slot is free or the command window is closed, or -ESHUTDOWN after a
+ * logout or failure.
  */
 int iscsi_session_submit(struct iscsi_session *session, const struct iscsi_command *command,
 			 uint32_t *task);
 
-/** Tasks submitted and not yet given back. */
+/** Return the number of tasks that were submitted and not yet returned to the caller. */
 uint32_t iscsi_session_outstanding(const struct iscsi_session *session);
 
 /**
- * iscsi_session_expected_bytes - what the target owes us, if all goes well: responses of all
- * tasks and the data of reads. For a receive low-water mark, which must have a guard timer: a
- * failing read sends less. 0 means "wake me for each byte": nothing is owed, or something is
- * that must not wait (a pong, an R2T, a task management or logout answer).
+ * iscsi_session_expected_bytes - return the number of bytes that the target will send if all tasks
+ * succeed: their responses and their read data.
+ *
+ * Use it to set a receive low-water mark, together with a guard timer, because a failed read sends
+ * less. Returns 0 if the caller must wake up for every byte: either nothing is expected, or an
+ * urgent PDU is (a ping reply, an R2T, a task management response or a logout response).
  */
 uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session);
 
 /* ---- events ---- */
 
-/** How a task ended. */
+/** How a task completed. */
 enum iscsi_outcome {
-	ISCSI_OUTCOME_ANSWERED,	      /* status, residual and sense are the unit's */
+	ISCSI_OUTCOME_ANSWERED,	      /* status, residual and sense come from the LUN */
 	ISCSI_OUTCOME_TARGET_FAILURE, /* iSCSI response other than "completed"; see response */
-	ISCSI_OUTCOME_DATA_DIGEST,    /* read data arrived damaged; try again. Status is valid */
-	ISCSI_OUTCOME_DATA_MISSING,   /* GOOD, but read bytes + residual < expected, or what is
-				       * written was not all sent. Status valid */
-	ISCSI_OUTCOME_REJECTED,	      /* the command PDU was refused; see reject_reason */
-	ISCSI_OUTCOME_ABORTED,	      /* by abort or reset; whether it was carried out is unknown */
+	ISCSI_OUTCOME_DATA_DIGEST,    /* read data digest error; retry. Status is valid */
+	/*
+	 * The status is GOOD, but read bytes + residual < expected, or not all write data was sent.
+	 * The status field is valid.
+	 */
+	ISCSI_OUTCOME_DATA_MISSING,
+	ISCSI_OUTCOME_REJECTED,	      /* the command PDU was rejected; see reject_reason */
+	ISCSI_OUTCOME_ABORTED,	      /* by abort or reset; it may have been executed */
 };
 
 struct iscsi_task_result {
 	void *cookie;
 	enum iscsi_outcome outcome;
-	uint8_t status;	       /* SCSI status; valid for ANSWERED, DATA_DIGEST, DATA_MISSING */
+	uint8_t status;	       /* SCSI status; valid for STATUS, DATA_DIGEST, DATA_MISSING */
 	uint8_t response;      /* iSCSI service response; valid for TARGET_FAILURE */
 	uint8_t reject_reason; /* enum iscsi_reject_reason; valid for REJECTED */
-	uint8_t function;      /* enum iscsi_task_function that ended it; valid for ABORTED */
-	uint32_t transferred_bytes; /* read: placed in the buffers, from 0 on; write: asked for
-				     * by the target or sent unasked, less the residual */
-	struct iscsi_residual residual; /* as the target reported it; valid for ANSWERED */
+	uint8_t function;      /* enum iscsi_task_function that aborted it; valid for ABORTED */
+	/*
+	 * Read: bytes stored in the buffers, starting at offset 0. Write: bytes requested by the
+	 * target or sent unsolicited, less the residual.
+	 */
+	uint32_t transferred_bytes;
+	struct iscsi_residual residual; /* as reported by the target; valid for STATUS */
 	const uint8_t *sense; /* NULL: none; valid until the next call on the session */
 	uint32_t sense_bytes; /* 0 .. 252 */
 };
 
-/** A management function (or a failed abort) has ended. */
+/** The result of a task management function. An abort reports one only if it fails. */
 struct iscsi_management_result {
 	enum iscsi_task_function function;
-	bool answered; /* false: its time has passed */
+	bool answered; /* false: it timed out */
 	enum iscsi_task_answer answer; /* valid if answered */
-	void *cookie;  /* of iscsi_session_manage(), or the task's for ISCSI_TASK_ABORT_TASK */
-	uint32_t task; /* ISCSI_TASK_ABORT_TASK: the handle, else ISCSI_TAG_NONE */
+	void *cookie;  /* from iscsi_session_manage(), or the task's for ABORT TASK */
+	uint32_t task; /* the task's handle for ABORT TASK, otherwise ISCSI_TAG_NONE */
 };
 
 struct iscsi_async_message {
@@ -177,7 +204,7 @@ struct iscsi_async_message {
 	uint32_t sense_bytes;
 };
 
-/** A Reject of something that is not a command (that ends as a task, REJECTED). */
+/** A Reject of a PDU other than a command. A rejected command completes as a REJECTED task. */
 struct iscsi_reject_notice {
 	uint8_t reason;	 /* enum iscsi_reject_reason, or another number */
 	uint8_t opcode;	 /* of the rejected PDU */
@@ -195,9 +222,9 @@ enum iscsi_event_kind {
 	ISCSI_EVENT_TASK_DONE,	     /* ->task; the slot and the buffers are free */
 	ISCSI_EVENT_TASK_TIMEOUT,    /* ->timeout; once per task: abort it, or drop the session */
 	ISCSI_EVENT_MANAGEMENT_DONE, /* ->management */
-	ISCSI_EVENT_ASYNC,	     /* ->async; the session itself does nothing about it */
-	ISCSI_EVENT_PONG,	     /* our ping was answered */
-	ISCSI_EVENT_REJECT,	     /* ->reject; for the record */
+	ISCSI_EVENT_ASYNC,	     /* ->async; the session does not act on it */
+	ISCSI_EVENT_PONG,	     /* the target replied to our ping */
+	ISCSI_EVENT_REJECT,	     /* ->reject; for information only */
 	ISCSI_EVENT_LOGOUT_DONE,     /* ->logout; close the connection */
 };
 
@@ -219,128 +246,147 @@ struct iscsi_event {
 /* ---- receiving ---- */
 
 /**
- * iscsi_session_receive - take bytes of the connection, in order, until one event results.
- * @bytes: any piece of the stream; never kept
- * @used: how many were consumed; all of them when no event results
- * @event: ISCSI_EVENT_NONE: give more bytes. Else handle it (submit and abort are allowed) and
- *	call again with the rest, also with a rest of 0 bytes, until NONE
+ * iscsi_session_receive - process received bytes in order, up to the first event.
+ * @bytes: any piece of the stream; the pointer is not stored
+ * @used: receives the number of bytes consumed, which is all of them if there is no event
+ * @event: if ISCSI_EVENT_NONE, more bytes are needed. Otherwise handle the event (submit and abort
+ *   are allowed) and call again with the remaining bytes, even if there are 0.
  *
- * Returns 0, or a negative errno in @fault, after which the connection must be dropped:
- * -EPROTO (the target broke RFC 7143), -EBADMSG (a digest is wrong where level 0 cannot go on),
- * -ESHUTDOWN (it failed before). NOP-In pings and R2Ts are answered with the next gather.
+ * The replies to NOP-In pings and R2Ts are sent with the next iscsi_session_gather().
+ *
+ * Returns 0, or the negative errno recorded in @fault. The caller must then close the connection.
+ *   -EPROTO     the target violated RFC 7143
+ *   -EBADMSG    a digest error that is unrecoverable at error recovery level 0
+ *   -ESHUTDOWN  the session had already failed
  */
 int iscsi_session_receive(struct iscsi_session *session, const uint8_t *bytes, size_t length,
 			  size_t *used, struct iscsi_event *event, struct fault *fault);
 
 /**
- * iscsi_session_direct - where the next bytes of the stream belong, when that is a large piece
- * of read data (ISCSI_DIRECT_BYTES_MIN or more is missing). Call it before reading.
- * @iov: filled with places in the caller's own buffers
- * @max: 1 or more
- * @bytes: the sum of these places
+ * iscsi_session_direct - get the task buffers that the next bytes can be read into without a copy.
+ * @iov: filled with ranges of the task's buffers
+ * @max: capacity of @iov; at least 1
+ * @bytes: receives the total length of the ranges
  *
- * Returns the number filled; 0: read to the staging buffer. What is read beyond these places
- * is the following part of the stream.
+ * Call it before each read. It applies if at least ISCSI_DIRECT_BYTES_MIN bytes of the current
+ * Data-In are still to be received. Bytes read beyond the ranges are the next part of the stream.
+ *
+ * Returns the number of iovecs filled, or 0 if the caller must read into its staging buffer.
  */
 size_t iscsi_session_direct(const struct iscsi_session *session, struct iovec *iov, size_t max,
 			    size_t *bytes);
 
 /**
- * iscsi_session_received_direct - the first @length bytes at those places are filled.
- * Then call iscsi_session_receive() with what was read behind them, be it 0 bytes.
+ * iscsi_session_received_direct - report that @length bytes were read into the ranges from
+ * iscsi_session_direct().
+ *
+ * Then call iscsi_session_receive() with the bytes that were read after them, even if there are 0.
  */
 void iscsi_session_received_direct(struct iscsi_session *session, size_t length);
 
 /* ---- sending ---- */
 
 /**
- * iscsi_session_gather - what to send now: all queued PDUs, in order.
- * @iov: filled; the bytes it shows stay valid until sent()
- * @max: ISCSI_SESSION_IOV_MIN or more
- * @bytes: the sum
+ * iscsi_session_gather - fill @iov with the queued PDUs, in sending order.
+ * @iov: the memory that it points to remains valid until iscsi_session_sent()
+ * @max: capacity of @iov; at least ISCSI_SESSION_IOV_MIN
+ * @bytes: receives the total length
  *
- * Returns the number filled; 0: nothing to send. After a complete send there may be more (@max,
- * or the header ring, was full): gather again until 0.
+ * Returns the number of iovecs filled, or 0 if there is nothing to send. More PDUs may remain if
+ * @iov or the header ring was full, so after a complete send call it again until it returns 0.
  */
 size_t iscsi_session_gather(struct iscsi_session *session, struct iovec *iov, size_t max,
 			    size_t *bytes);
 
-/** @length bytes of the last gather have gone to the socket; any number, 0 too. */
+/** Report that @length bytes (possibly 0) of the last gather were written to the socket. */
 void iscsi_session_sent(struct iscsi_session *session, size_t length);
 
-/** Has gather something? */
+/** Return true if iscsi_session_gather() has something to send. */
 bool iscsi_session_wants_send(const struct iscsi_session *session);
 
-/* ---- time ---- */
+/* ---- timers ---- */
 
 /**
- * iscsi_session_tick - tell the time; learn what is due, one event at a time.
+ * iscsi_session_tick - process the timers and return at most one event.
  *
- * Call it once per pass in which bytes were received or commands submitted, after these (silence
- * is measured from tick to tick), and when next_deadline_ms() is reached. Repeat until NONE.
- * Pings are queued inside: gather afterwards.
- * Returns 0, or -ETIMEDOUT in @fault: nothing was received for path_timeout_ms while something
- * was awaited, or a logout stayed unanswered. Drop the connection.
+ * Call it at the end of every loop iteration that received bytes or submitted commands, because
+ * inactivity is measured between ticks. Also call it at iscsi_session_next_deadline_ms(). Repeat
+ * until the event is ISCSI_EVENT_NONE. It may queue a ping, so gather afterwards.
+ *
+ * Returns 0, or -ETIMEDOUT in @fault if a logout timed out, or if nothing was received for
+ * path_timeout_ms while a response was expected. The caller must then close the connection.
  */
 int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_event *event,
 		       struct fault *fault);
 
 /**
- * iscsi_session_next_deadline_ms - when tick has something to do at the latest, as far as known
- * at the last tick and by deadlines submitted since. UINT64_MAX: never.
+ * iscsi_session_next_deadline_ms - return the time of the next required tick, or UINT64_MAX.
+ *
+ * The value reflects the last tick and the deadlines of the commands submitted since then.
  */
 uint64_t iscsi_session_next_deadline_ms(const struct iscsi_session *session);
 
-/** Send a ping now (unless one is out); answered by ISCSI_EVENT_PONG. */
+/** Send a ping unless one is outstanding. The reply produces ISCSI_EVENT_PONG. */
 void iscsi_session_ping(struct iscsi_session *session);
 
-/* ---- escalation and the end ---- */
+/* ---- task management, logout and failure ---- */
 
 /**
- * iscsi_session_abort - send ABORT TASK. One management function is out at a time; more queue.
- * The task ends as any other (TASK_DONE): with its status if that came first, else ABORTED. If
- * the target does not abort it, or is silent, MANAGEMENT_DONE (ISCSI_TASK_ABORT_TASK) says so and
- * the task stays: reset the LUN, or drop the session.
+ * iscsi_session_abort - send ABORT TASK for @task.
  *
- * Returns 0, -ENOENT: no such task any more, -EALREADY: asked before, -ESHUTDOWN.
+ * Only one task management function is outstanding at a time, and further ones are queued. The task
+ * completes with TASK_DONE as usual: with its status if that arrives first, otherwise as ABORTED.
+ * If the abort fails or times out, MANAGEMENT_DONE (ISCSI_TASK_ABORT_TASK) reports this and the
+ * task remains outstanding. The caller must then reset the LUN or drop the session.
+ *
+ * Returns 0, -ENOENT if the task has already completed, -EALREADY if it is already being aborted,
+ * or -ESHUTDOWN.
  */
 int iscsi_session_abort(struct iscsi_session *session, uint32_t task);
 
 /**
- * iscsi_session_manage - a reset or another function on a LUN or the target.
+ * iscsi_session_manage - send a task management function for a LUN or the target.
  * @function: LUN_RESET, TARGET_WARM_RESET, TARGET_COLD_RESET, ABORT_TASK_SET, CLEAR_TASK_SET,
- *	CLEAR_ACA or I_T_NEXUS_RESET
+ *   CLEAR_ACA or I_T_NEXUS_RESET
  * @lun: as in struct iscsi_command; ignored by the target resets
- * @timeout_ms: for the answer, from when it is sent; a unit may take seconds to end all its tasks
+ * @timeout_ms: response timeout, starting when the request is sent; a LUN may need seconds to abort
+ *   all its tasks
  *
- * When the target has done it, each task that it ended comes back as ABORTED; then
- * MANAGEMENT_DONE follows. Returns 0, -EAGAIN: eight are queued already, -ESHUTDOWN.
+ * When the function succeeds, each affected task completes as ABORTED, and then MANAGEMENT_DONE
+ * follows.
+ *
+ * Returns 0, -EAGAIN if eight functions are already queued, or -ESHUTDOWN.
  */
 int iscsi_session_manage(struct iscsi_session *session, enum iscsi_task_function function,
 			 uint64_t lun, uint32_t timeout_ms, void *cookie);
 
 /**
- * iscsi_session_logout - no more commands; send a Logout Request behind all queued ones.
- * Wait for outstanding tasks first if they shall end in peace. Ends in LOGOUT_DONE, or in
- * -ETIMEDOUT from tick. Returns 0, or -EALREADY, -ESHUTDOWN.
+ * iscsi_session_logout - stop accepting commands and queue a Logout Request after the queued ones.
+ *
+ * To let outstanding tasks complete normally, wait for them first. The logout ends with
+ * LOGOUT_DONE, or with -ETIMEDOUT from iscsi_session_tick().
+ *
+ * Returns 0, -EALREADY or -ESHUTDOWN.
  */
 int iscsi_session_logout(struct iscsi_session *session, enum iscsi_logout_reason reason);
 
-/** A task that was outstanding when the connection ended. */
+/** A task that was outstanding when the connection was closed. */
 struct iscsi_lost {
 	void *cookie;
-	bool sent; /* false: not a byte of it was given to the socket, the target cannot know it */
+	bool sent; /* false: nothing was written to the socket, so the target never saw it */
 };
 
 /**
- * iscsi_session_lost - take back one outstanding task; in the order of submission. Call it when
- * the socket is closed, until it returns false. From the first call on the session is failed.
+ * iscsi_session_lost - remove and return the oldest outstanding task.
+ *
+ * After closing the socket, call it until it returns false. The first call marks the session as
+ * failed.
  */
 bool iscsi_session_lost(struct iscsi_session *session, struct iscsi_lost *lost);
 
 /* ---- counters ---- */
 
-/** Since iscsi_session_new(); separate from state, for statistics only. */
+/** Statistics since iscsi_session_new(). They do not affect the session's behavior. */
 struct iscsi_session_counters {
 	uint64_t commands;
 	uint64_t pdus_received;
@@ -352,9 +398,9 @@ struct iscsi_session_counters {
 	uint64_t pings_of_target;
 	uint64_t data_digest_errors;
 	uint64_t rejects;
-	uint64_t timeouts;	/* of tasks */
+	uint64_t timeouts;	/* task timeouts */
 	uint64_t managements;	/* aborts and resets sent */
 };
 
-/** Lives as long as the session. */
+/** Return the counters. They remain valid until the session is freed. */
 const struct iscsi_session_counters *iscsi_session_counters(const struct iscsi_session *session);

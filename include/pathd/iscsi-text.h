@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Text keys: `key=value`, each ended by a NUL, as Login and Text PDUs carry them. Reading is
- * bounded and refuses what a hostile peer may send; one table knows every key of RFC 7143.
- * Nothing here allocates or blocks.
- * Source: RFC 7143, 6.1 (text format), 6.2 (negotiation), 12 (security keys), 13 (the others).
+ * Reading and writing of the NUL-terminated `key=value` pairs in Login and Text PDUs. The reader is
+ * bounded and treats its input as untrusted. One table describes every key of RFC 7143. No function
+ * allocates or blocks.
+ * Source: RFC 7143, 6.1 (text format), 6.2 (negotiation), 12 (security keys), 13 (other keys).
  */
 #pragma once
 
@@ -14,18 +14,18 @@
 struct fault;
 
 #define ISCSI_KEY_MAX        63   /* bytes of a key; RFC 7143, 6.1 */
-#define ISCSI_VALUE_MAX      255  /* bytes of a value unless its row says more; RFC 7143, 6.1 */
-#define ISCSI_VALUE_LONG_MAX 8192 /* our limit for those that may be longer: keeps to one PDU */
+#define ISCSI_VALUE_MAX      255  /* default limit for the bytes of a value; RFC 7143, 6.1 */
+#define ISCSI_VALUE_LONG_MAX 8192 /* our limit for longer values: the size of one PDU */
 
-/** What a value is. */
+/** The type of a key's value. */
 enum iscsi_key_type {
 	ISCSI_KEY_TEXT,    /* declared, never negotiated */
 	ISCSI_KEY_NUMBER,  /* decimal, or hexadecimal after 0x */
 	ISCSI_KEY_BOOLEAN, /* Yes or No */
-	ISCSI_KEY_LIST,    /* words, preferred first; the answer is one of them */
+	ISCSI_KEY_LIST,    /* values in order of preference; the response picks one */
 };
 
-/** When and by whom a key may be sent, and how often; a mask. */
+/** Bit mask that specifies in which phase, by which side and how often a key may be sent. */
 enum iscsi_key_use {
 	ISCSI_KEY_SECURITY = 1 << 0,     /* security stage of the login */
 	ISCSI_KEY_OPERATIONAL = 1 << 1,  /* operational stage of the login */
@@ -34,11 +34,11 @@ enum iscsi_key_use {
 	ISCSI_KEY_INITIATOR_ONLY = 1 << 4,
 	ISCSI_KEY_LEADING = 1 << 5,      /* first connection of a session only */
 	ISCSI_KEY_NORMAL = 1 << 6,       /* irrelevant in a discovery session */
-	ISCSI_KEY_REPEATS = 1 << 7,      /* many times in one answer: the SendTargets records */
-	ISCSI_KEY_OBSOLETE = 1 << 8,     /* answered with Reject */
+	ISCSI_KEY_REPEATS = 1 << 7,      /* may repeat in one response (SendTargets records) */
+	ISCSI_KEY_OBSOLETE = 1 << 8,     /* we respond with Reject */
 };
 
-/** Every key of RFC 7143; the table's order. */
+/** Every key of RFC 7143. The values index the key table. */
 enum iscsi_key_id {
 	ISCSI_KEY_AUTH_METHOD,
 	ISCSI_KEY_CHAP_A,
@@ -90,28 +90,31 @@ enum iscsi_key_id {
 
 #define ISCSI_KEY_WORDS_MAX 4
 
-/** One row of the table. Numbers, Yes/No (1/0) and words (their index) are all uint32_t values. */
+/**
+ * An entry of the key table. Numbers, booleans (Yes is 1, No is 0) and list values (their index in
+ * words) are all represented as uint32_t.
+ */
 struct iscsi_key {
 	enum iscsi_key_id id;
 	const char *name;
 	enum iscsi_key_type type;
 	unsigned int uses;   /* mask of iscsi_key_use */
-	uint16_t value_max;  /* bytes of the value */
-	uint32_t min;        /* of a number */
-	uint32_t max;        /* of a number */
-	uint32_t fallback;   /* the value in force if nobody speaks of the key */
-	/** The result of two sides' values; NULL: each side declares, or one word is chosen. */
+	uint16_t value_max;  /* maximum bytes of the value */
+	uint32_t min;        /* for numbers */
+	uint32_t max;        /* for numbers */
+	uint32_t fallback;   /* default value if the key is not negotiated */
+	/** Result function that combines both sides' values. NULL for declared keys and lists. */
 	uint32_t (*combine)(uint32_t a, uint32_t b);
-	const char *words[ISCSI_KEY_WORDS_MAX]; /* of a list: those pathd knows */
+	const char *words[ISCSI_KEY_WORDS_MAX]; /* for lists: the values that pathd knows */
 };
 
-/** The row of a key; never NULL for id < ISCSI_KEY_COUNT. */
+/** Return the table entry of a key. It is never NULL for id < ISCSI_KEY_COUNT. */
 const struct iscsi_key *iscsi_key(enum iscsi_key_id id);
 
-/** The row by name (case-sensitive, RFC 7143, 6.1); NULL if unknown. */
+/** Look up a key by name (case-sensitive, RFC 7143, 6.1). Returns NULL if it is unknown. */
 const struct iscsi_key *iscsi_key_find(const char *name, size_t length);
 
-/** Values that are no values. */
+/** Distinguishes an ordinary value from the reserved responses. */
 enum iscsi_answer {
 	ISCSI_ANSWER_VALUE,
 	ISCSI_ANSWER_NOT_UNDERSTOOD,
@@ -119,21 +122,21 @@ enum iscsi_answer {
 	ISCSI_ANSWER_REJECT,
 };
 
-/** Is @value one of the words NotUnderstood, Irrelevant, Reject? RFC 7143, 6.2. */
+/** Classify @value as NotUnderstood, Irrelevant, Reject or an ordinary value. RFC 7143, 6.2. */
 enum iscsi_answer iscsi_answer_kind(const char *value);
 
 /**
- * iscsi_key_read - the value of a number, a boolean or a single word of a list.
+ * iscsi_key_read - parse a number, a boolean or a single list value.
+ * @key: must not have the type ISCSI_KEY_TEXT
  * @value: NUL-terminated
  *
- * Returns 0, or -EPROTO (malformed, out of range, no known word) with the reason; never called
- * for ISCSI_KEY_TEXT.
+ * Returns 0, or -EPROTO with the reason (malformed, out of range, unknown list value) in @fault.
  */
 int iscsi_key_read(const struct iscsi_key *key, const char *value, uint32_t *out,
 		   struct fault *fault);
 
 /**
- * iscsi_key_choose - the first word of the peer's list that we take.
+ * iscsi_key_choose - select the first value in the peer's @list that we support.
  * @supported: mask of 1 << index into key->words
  *
  * Returns 0, or -ENOENT if there is none.
@@ -142,8 +145,10 @@ int iscsi_key_choose(const struct iscsi_key *key, const char *list, unsigned int
 		     uint32_t *out);
 
 /**
- * iscsi_key_agrees - is @answer a legal answer to our @offer? A minimum may not be above the
- * offer, an OR not below it, …; keys without combine accept any value.
+ * iscsi_key_agrees - return true if @answer is a valid response to our @offer.
+ *
+ * For example, the result of a minimum must not be above the offer, and the result of an OR must
+ * not be below it. Keys without a result function accept any value.
  */
 bool iscsi_key_agrees(const struct iscsi_key *key, uint32_t offer, uint32_t answer);
 
@@ -156,7 +161,7 @@ struct iscsi_text_pair {
 	const struct iscsi_key *known; /* NULL: not in the table */
 };
 
-/** Walks the pairs of a buffer. Start with offset 0. */
+/** Iterator over the pairs in a buffer. Initialize offset to 0. */
 struct iscsi_text_reader {
 	const char *bytes;
 	size_t length;
@@ -164,24 +169,29 @@ struct iscsi_text_reader {
 };
 
 /**
- * iscsi_text_next - the next pair; empty strings between pairs are passed over.
+ * iscsi_text_next - read the next pair, skipping empty strings.
  *
- * Returns 1 with @pair written, 0 at the end, -EPROTO: no '=', empty or long key, long value,
- * control characters, no NUL at the end. Duplicates are the caller's matter.
+ * The caller must check for duplicate keys.
+ *
+ * Returns 1 with @pair set, 0 at the end, or -EPROTO for a missing '=', an empty or overlong key,
+ * an overlong value, control characters or a missing final NUL.
  */
 int iscsi_text_next(struct iscsi_text_reader *reader, struct iscsi_text_pair *pair,
 		    struct fault *fault);
 
 #define ISCSI_TEXT_SHOWN_SIZE 49
 
-/** For faults: at most 48 bytes of a peer's text, what is not printable ASCII as '?'. */
+/**
+ * Copy up to 48 bytes of untrusted @text to @shown for an error message. Anything that is not
+ * printable ASCII becomes '?'. Returns @shown.
+ */
 const char *iscsi_text_show(const char *text, size_t length, char shown[ISCSI_TEXT_SHOWN_SIZE]);
 
 /** Appends pairs to a caller's buffer. */
 struct iscsi_text_writer {
 	char *bytes;
 	size_t size;
-	size_t length; /* bytes used; 0 in the beginning */
+	size_t length; /* bytes used; initially 0 */
 };
 
 /**
@@ -193,6 +203,6 @@ __attribute__((format(printf, 4, 5))) int
 iscsi_text_write(struct iscsi_text_writer *writer, struct fault *fault, const char *key,
 		 const char *format, ...);
 
-/** iscsi_key_write - append a key with its value written as its type wants it. As above. */
+/** iscsi_key_write - like iscsi_text_write(), but format @value according to the key's type. */
 int iscsi_key_write(struct iscsi_text_writer *writer, const struct iscsi_key *key, uint32_t value,
 		    struct fault *fault);

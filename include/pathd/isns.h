@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * iSNS, as much as an initiator needs, as state machines that own no socket and no clock.
+ * The iSNS client functions that an initiator needs, as state machines without socket or clock.
  *
- * A *visit* is one connection to a server: it sees to it that this node is registered, which renews the
- * registration, and asks for the targets that the node may see. A *listener* is one connection that the
- * server has opened to tell of changes. Both are driven through their struct isns_wire:
+ * A query (struct isns_query) is one connection to a server. It makes sure that this node is
+ * registered, which also renews the registration, and fetches the targets that the node may see. A
+ * listener handles one connection that the server opens to send state change notifications (SCN).
  *
- *	send isns_wire_output(), read isns_wire_want() bytes, give them to …_receive()
+ * Both are driven through a struct isns_wire: send the bytes from isns_wire_output(), read up to
+ * isns_wire_want() bytes, and pass them to isns_query_receive() or isns_listener_receive().
  *
  * Source: RFC 4171, 5.1 (PDU), 5.6.5 (requests), 5.7.5 (responses), 6 (attributes).
  */
@@ -22,98 +23,117 @@ struct fault;
 struct iscsi_discovery;
 
 #define ISNS_PORT_DEFAULT 3205
-#define ISNS_ANSWER_MAX   (4U << 20)  /* our limit: bytes of one message on a visit */
-#define ISNS_NOTICE_MAX   (64U << 10) /* our limit: of one to a listener */
-#define ISNS_PDUS_MAX     8192        /* our limit: of one message */
-#define ISNS_TARGETS_MAX  16384       /* our limit: of one server */
-#define ISNS_PORTALS_MAX  64          /* our limit: of one target; more are not looked at */
-#define ISNS_NODES_MAX    65536       /* our limit: nodes of all kinds, where they are walked one by one */
-#define ISNS_NOTICES_MAX  65536       /* our limit: requests of the server on one connection */
+#define ISNS_ANSWER_MAX   (4U << 20)  /* our limit: bytes per message in a query */
+#define ISNS_NOTICE_MAX   (64U << 10) /* our limit: bytes per message to a listener */
+#define ISNS_PDUS_MAX     8192        /* our limit: PDUs per message */
+#define ISNS_TARGETS_MAX  16384       /* our limit: targets per server */
+#define ISNS_PORTALS_MAX  64          /* our limit: portals per target; the rest are ignored */
+#define ISNS_NODES_MAX    65536       /* our limit: nodes of any type listed with DevGetNext */
+#define ISNS_NOTICES_MAX  65536       /* our limit: server requests per connection */
 
-/** isns_address_parse - as iscsi_address_parse(), but the port defaults to 3205, and a tag is -EINVAL. */
+/**
+ * isns_address_parse - like iscsi_address_parse(), but the port defaults to 3205, and a portal
+ * group tag is rejected with -EINVAL.
+ */
 int isns_address_parse(const char *text, struct iscsi_address *out, struct fault *fault);
 
-/* ---- the bytes of a connection ---- */
+/* ---- connection I/O ---- */
 
 struct isns_wire;
 
-/** What is to be sent; *length 0 if nothing. Valid until the next call that changes its owner. */
+/**
+ * Get the bytes to send; *length is 0 if there are none. They remain valid until the next call that
+ * changes the query or listener.
+ */
 void isns_wire_output(const struct isns_wire *wire, const uint8_t **bytes, size_t *length);
 
-/** @length of the bytes shown have gone to the socket. */
+/** Report that @length bytes of the output were written to the socket. */
 void isns_wire_sent(struct isns_wire *wire, size_t length);
 
-/** How many bytes to read next, no more; 0 while output is pending. */
+/** Return the maximum number of bytes to read next, or 0 while output is pending. */
 size_t isns_wire_want(const struct isns_wire *wire);
 
-/** Has the server told of a change (SCN) since this was asked last? */
+/** Return true if the server has sent an SCN since the last call. */
 bool isns_wire_take_news(struct isns_wire *wire);
 
-/* ---- a listener: a wire alone ---- */
+/* ---- listener: needs only a struct isns_wire ---- */
 
-/** Returns NULL if memory is short. _free takes NULL. */
+/** _new() returns NULL if out of memory. _free() accepts NULL. */
 struct isns_wire *isns_listener_new(void);
 void isns_listener_free(struct isns_wire *wire);
 
 /**
- * isns_listener_receive - give 1 .. want bytes that were read; requests are answered.
- * Returns 0, or -EPROTO, -EPROTONOSUPPORT, -EFBIG or -ENOMEM in @fault: the connection is to be closed.
+ * isns_listener_receive - process 1 .. isns_wire_want() received bytes and reply to requests.
+ *
+ * Returns 0, or -EPROTO, -EPROTONOSUPPORT, -EFBIG or -ENOMEM in @fault. After an error, the caller
+ * must close the connection.
  */
 int isns_listener_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length,
 			  struct fault *fault);
 
-/* ---- a visit ---- */
+/* ---- query ---- */
 
 struct isns_visit_config {
-	char name[ISCSI_NAME_SIZE]; /* of this node; its entity has the same */
-	uint8_t address[16];        /* where it listens; IPv4 as ::ffff:a.b.c.d */
-	uint16_t port;              /* TCP; 0: it does not, and is registered without a portal */
-	bool registered;            /* the last visit has left it registered with these */
-	bool leave;                 /* only end the registration */
+	char name[ISCSI_NAME_SIZE]; /* this node's name, also its entity identifier */
+	uint8_t address[16];        /* listener address; IPv4 as ::ffff:a.b.c.d */
+	uint16_t port;              /* listener TCP port; 0: register without a portal */
+	bool registered;            /* the previous query registered these values */
+	bool leave;                 /* only deregister the node */
 };
 
-/** What a visit has found out, beside the targets. */
+/** The results of a query, other than the target list. */
 struct isns_visit_summary {
-	bool was_unknown;     /* the server did not know this node: it may have forgotten targets, too */
+	bool was_unknown;     /* the server did not know this node, and may have lost targets too */
 	bool registered;
-	bool notified;        /* it will tell of changes */
-	bool partial;         /* targets that are not in the list may be there all the same */
-	uint32_t period_s;    /* after which it forgets this node; 0: never, or not told */
-	uint64_t fingerprint; /* of the list: the same for the same one */
-	char refusal[120];    /* why it is not registered, or not notified; "": it is both */
+	bool notified;        /* the server will send SCNs */
+	bool partial;         /* the target list may be incomplete */
+	uint32_t period_s;    /* registration period; 0: unlimited or not reported */
+	uint64_t fingerprint; /* hash of the list, to detect changes */
+	char refusal[120];    /* why node or SCN registration failed; "" if neither did */
 };
 
 enum isns_visit_action {
-	ISNS_VISIT_WAIT,   /* go on with the wire */
-	ISNS_VISIT_ASK,    /* the same, and an answer has come: the time for the next one begins */
+	ISNS_VISIT_WAIT,   /* continue sending and receiving */
+	ISNS_VISIT_ASK,    /* response received, next request queued: restart the timeout */
 	ISNS_VISIT_FINISH, /* close the socket */
 };
 
 struct isns_visit;
 
-/** With its first request as output. @config: copied. Returns NULL if memory is short; _free takes NULL. */
+/**
+ * Create a query, with its first request ready to send. @config is copied. Returns NULL if out of
+ * memory. isns_query_free() accepts NULL.
+ */
 struct isns_visit *isns_visit_new(const struct isns_visit_config *config);
 void isns_visit_free(struct isns_visit *visit);
 
-/** Valid while @visit lives. */
+/** Return the query's connection state. It is valid until the query is freed. */
 struct isns_wire *isns_visit_wire(struct isns_visit *visit);
 
 /**
- * isns_visit_receive - give 1 .. want bytes that were read. Not after FINISH or an error.
+ * isns_query_receive - process 1 .. isns_wire_want() received bytes.
  *
- * Returns an isns_visit_action, or the negative errno recorded in @fault:
- *   -EPROTO     the answer breaks RFC 4171     -EPROTONOSUPPORT  another version of the protocol
- *   -EACCES     the server refuses this node   -EREMOTEIO        it has failed otherwise
- *   -EFBIG      a limit was passed             -ENOMEM
+ * Do not call it after ISNS_QUERY_FINISH or an error.
+ *
+ * Returns an isns_query_action, or the negative errno recorded in @fault:
+ *   -EPROTO           the response violates RFC 4171
+ *   -EPROTONOSUPPORT  the server uses another protocol version
+ *   -EACCES           the server denies this node access
+ *   -EREMOTEIO        the server reported another error
+ *   -EFBIG            a limit was exceeded
+ *   -ENOMEM           out of memory
  */
 int isns_visit_receive(struct isns_visit *visit, const uint8_t *bytes, size_t length,
 		       struct fault *fault);
 
-/** As far as it has come; valid while @visit lives. */
+/** Return the results so far. They are valid until the query is freed. */
 const struct isns_visit_summary *isns_visit_summary(const struct isns_visit *visit);
 
 /**
- * isns_visit_take_targets - once after ISNS_VISIT_FINISH: the list as if SendTargets had given it, see
- * iscsi-discovery.h; the caller frees it. NULL after a visit that only leaves.
+ * isns_query_take_targets - return the target list in the form of a SendTargets result (see
+ * iscsi-discovery.h).
+ *
+ * Call it once, after ISNS_QUERY_FINISH. The caller frees the list. Returns NULL if the query only
+ * deregistered the node.
  */
 struct iscsi_discovery *isns_visit_take_targets(struct isns_visit *visit);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How a map chooses the path of an I/O. A policy has two halves: plan() runs in the loop when a
- * path's state changes and puts the paths into groups; choose() runs in an I/O thread for every
- * I/O and picks one path of the group in use. Both planes use plan(); choose() is the engine's.
+ * Path selection policies. A policy has two functions. plan() runs in the main event loop when a
+ * path changes state, and assigns the paths to path groups. choose() runs in an I/O thread for
+ * every I/O, and selects one path of the active group. Both data planes use plan(); only the engine
+ * data plane uses choose().
  * Source: the six policies of Microsoft's MPIO (failover only, round robin, round robin with
  * subset, least queue depth, weighted paths, least blocks).
  */
@@ -14,62 +15,62 @@
 
 #include "base/fault.h"
 
-#define POLICY_WEIGHT_NEVER UINT32_MAX /* a path of this weight is never chosen */
-#define POLICY_PATHS_MAX 64            /* paths of one map; our limit */
-#define POLICY_GROUP_NONE UINT32_MAX   /* the path takes no I/O */
-#define POLICY_MEMORY_MAX 1088         /* bytes of memory of the largest policy */
+#define POLICY_WEIGHT_NEVER UINT32_MAX /* a path with this weight is never used */
+#define POLICY_PATHS_MAX 64            /* our limit: paths per map */
+#define POLICY_GROUP_NONE UINT32_MAX   /* the path is not used for I/O */
+#define POLICY_MEMORY_MAX 1088         /* largest memory_bytes of any policy */
 
-/** ALUA access state of a path as planning sees it. SPC-5, "Asymmetric logical unit access". */
+/** ALUA access state of a path, simplified for plan(). SPC-5, "Asymmetric logical unit access". */
 enum policy_access {
-	POLICY_ACCESS_OPTIMIZED,     /* also: the unit reports no ALUA */
+	POLICY_ACCESS_OPTIMIZED,     /* also if the LUN does not support ALUA */
 	POLICY_ACCESS_NON_OPTIMIZED,
 	POLICY_ACCESS_STANDBY,
 	POLICY_ACCESS_UNAVAILABLE,   /* also: offline, transitioning */
 };
 
-/** What the administrator wants of a path. */
+/** The role that the administrator has assigned to a path. */
 enum policy_role {
 	POLICY_ROLE_UNSET,   /* the policy decides */
 	POLICY_ROLE_PRIMARY, /* active */
 	POLICY_ROLE_STANDBY,
 };
 
-/** When a path that came back takes its I/O back from the one that stood in. */
+/** When I/O moves back to a recovered path after a failover. */
 enum policy_failback {
-	POLICY_FAILBACK_IMMEDIATE, /* preferred and primary paths take back at once */
-	POLICY_FAILBACK_MANUAL,    /* only when the administrator switches, or on the next failure */
+	POLICY_FAILBACK_IMMEDIATE, /* as soon as a preferred or primary path recovers */
+	POLICY_FAILBACK_MANUAL,    /* only on a manual switch or the next failure */
 };
 
-/** A path as plan() sees it; the array is in the stable order of the map's paths. */
+/** A path as input to plan(). The array has the stable order of the map's paths. */
 struct policy_path {
 	uint32_t path_id;
-	bool usable;           /* admitted, not failed */
-	bool preferred;        /* the administrator's; at most one of a map */
+	bool usable;           /* enabled for I/O and not failed */
+	bool preferred;        /* set by the administrator; at most one per map */
 	bool target_preferred; /* the PREF bit of its target port group */
 	enum policy_access access;
 	enum policy_role role;
 	uint32_t weight; /* weighted-paths: lower is better */
-	bool in_use;     /* in the group that carried I/O before this plan */
+	bool in_use;     /* in the group that was active before this plan */
 };
 
-/** A path's load, owned by one I/O thread: commands and bytes on the I_T nexus over all LUNs. */
+/** The load on a path's I_T nexus, summed over all LUNs. Owned by one I/O thread. */
 struct policy_nexus_load {
-	uint32_t inflight;       /* commands sent or queued to send and not yet answered */
-	uint64_t inflight_bytes; /* their data */
-	uint64_t answer_ns;      /* how long it takes to answer one, on average of late; 0: none did */
+	uint32_t inflight;       /* commands queued or sent, and not yet completed */
+	uint64_t inflight_bytes; /* data length of these commands */
+	uint64_t answer_ns;      /* moving average of the command latency; 0: no sample yet */
 };
 
-/** A path of the group in use, as choose() sees it. */
+/** A path of the active group, as input to choose(). */
 struct policy_candidate {
 	uint32_t path_id;
 	uint32_t weight;
 	const struct policy_nexus_load *nexus; /* never NULL */
-	uint64_t next_lba; /* one past the last block of the last read or write sent here */
+	uint64_t next_lba; /* the block after the last read or write on this path */
 };
 
-/** An I/O, as choose() sees it. */
+/** An I/O, as input to choose(). */
 struct policy_io {
-	uint64_t lba; /* in blocks of the unit */
+	uint64_t lba; /* in logical blocks of the LUN */
 	uint32_t bytes;
 	bool is_read;
 	bool is_write;
@@ -79,22 +80,25 @@ struct policy_ops {
 	const char *name;    /* as written in pathd.conf: round-robin, … */
 	const char *alias;   /* second accepted name, or NULL */
 	unsigned int number; /* Microsoft's number: 1 .. 6 */
-	size_t memory_bytes; /* the caller provides this much, zeroed, per map and I/O thread */
+	size_t memory_bytes; /* state size; the caller provides it zeroed per map and I/O thread */
 
 	/**
-	 * The kernel plane's choose(): which path selector of dm-multipath picks a path of the
-	 * group in use, and what its table has behind each path. The arguments are written as the
-	 * kernel prints them, so that a table that was read equals the one that was loaded.
+	 * The dm-multipath path selector that replaces choose() in the kernel data plane, and its
+	 * per-path table arguments. The arguments are written as the kernel prints them, so that a
+	 * table read back equals the table that was loaded.
 	 * Source: Linux drivers/md/dm-ps-*.c.
 	 */
 	const char *selector;
-	const char *selector_path_args; /* "1", "1 1": one or two words */
+	const char *selector_path_args; /* one or two arguments: "1", "1 1" */
 
 	/**
-	 * Required. Sets groups[i] for paths[i]: 0 is used first; a higher group only while no path
-	 * of a lower one can be used; POLICY_GROUP_NONE: never. Several paths may share a group.
-	 * Paths that are not usable get a group too (where they will be when they are).
-	 * @count: 1 .. POLICY_PATHS_MAX. Pure; must not fail.
+	 * Required. Assigns each paths[i] to a path group, groups[i]. Group 0 is used first, and a
+	 * higher group only while no lower group has a usable path. POLICY_GROUP_NONE is never
+	 * used. Several paths may share a group. An unusable path gets the group that it will be in
+	 * once it is usable.
+	 * @count: 1 .. POLICY_PATHS_MAX
+	 *
+	 * The function must have no side effects and cannot fail.
 	 */
 	void (*plan)(const struct policy_path *paths, size_t count, enum policy_failback failback,
 		     uint32_t *groups);
@@ -107,38 +111,40 @@ struct policy_ops {
 			 const struct policy_io *io);
 };
 
-/** All policies in Microsoft's order of numbers; NULL-terminated. */
+/** All policies, ordered by Microsoft's number; NULL-terminated. */
 extern const struct policy_ops *const policy_table[];
 
-/** policy_find - by name, alias or number text ("2"); NULL when there is none. */
+/** policy_find - look up a policy by name, alias or number ("2"). Returns NULL if not found. */
 const struct policy_ops *policy_find(const char *name);
 
-/** policy_names - "failover, round-robin, …" for error messages; static storage. */
+/** policy_names - return the static string "failover, round-robin, …" for error messages. */
 const char *policy_names(void);
 
-/** What an administrator sets for one path in `pathctl policy set`. */
+/** The settings for one path from `pathctl policy set`. */
 struct policy_path_setting {
 	uint32_t path_id;
-	const char *name; /* as it was given, "2:1": a refusal says it; not kept */
+	const char *name; /* as entered, such as "2:1"; for error messages, not stored */
 	enum policy_role role;
 	bool preferred;
 	uint32_t weight;
 };
 
 /**
- * policy_check - may these settings be applied? Microsoft's rules (DSM validation).
- * @policy: the policy asked for
- * @paths, @count: all paths of the map (path_id and access are read)
- * @settings, @setting_count: what the administrator gave, in the order given; 0: nothing per path
+ * policy_check - validate a policy and its path settings by Microsoft's DSM rules.
+ * @policy: the requested policy
+ * @paths, @count: all paths of the map; only path_id and access are read
+ * @settings, @setting_count: the per-path settings, in the order given; there may be none
  *
- * Returns 0, or a negative errno in @fault whose sentence names the path and the rule:
- *   -EINVAL  no or unknown or duplicate path; several primaries where one is allowed; none where
- *            one is needed; several preferred; weights for a policy without weights; a policy
- *            that the unit's asymmetric access forbids
+ * Returns 0, or -EINVAL with a message in @fault that names the path and the rule. It rejects:
+ * - a missing, unknown or duplicate path
+ * - several primary paths if only one is allowed, or none if one is required
+ * - several preferred paths
+ * - weights for a policy that does not use them
+ * - a policy that conflicts with the LUN's asymmetric access
  */
 int policy_check(const struct policy_ops *policy, const struct policy_path *paths, size_t count,
 		 const struct policy_path_setting *settings, size_t setting_count,
 		 struct fault *fault);
 
-/** policy_default - least-queue-depth, which keeps to the paths of the best access. */
+/** policy_default - return least-queue-depth, which uses the paths with the best ALUA state. */
 const struct policy_ops *policy_default(void);

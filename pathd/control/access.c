@@ -23,7 +23,10 @@ enum access_level access_decide(const struct access_rule *rule, const struct acc
 	return rule->others_read ? ACCESS_READ : ACCESS_NONE;
 }
 
-/* The groups that the peer had when it connected. A kernel before 4.13 cannot tell: then none. */
+/*
+ * Return the supplementary groups that the peer had when it connected. Kernels before 4.13 lack
+ * SO_PEERGROUPS, so there the list is empty.
+ */
 static gid_t *read_groups(int fd, size_t *count)
 {
 	socklen_t length = GROUPS_FIRST * sizeof(gid_t);

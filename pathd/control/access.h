@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who may do what on the control socket. */
+/* Access control for the control socket. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,19 +10,19 @@
 
 enum access_level {
 	ACCESS_NONE,
-	ACCESS_READ, /* methods that change nothing */
+	ACCESS_READ, /* read-only methods */
 	ACCESS_ALL,
 };
 
-/** What the administrator configured. */
+/** The configured access rules. */
 struct access_rule {
-	uid_t daemon_uid; /* the daemon's own user is as good as root: it could change all this */
+	uid_t daemon_uid; /* has full access like root, since it controls the daemon anyway */
 	gid_t group;      /* valid when has_group */
 	bool has_group;
 	bool others_read;
 };
 
-/** Who is at the other end, as the kernel says. */
+/** The peer's credentials, as reported by the kernel. */
 struct access_peer {
 	uid_t uid;
 	gid_t gid;
@@ -30,12 +30,17 @@ struct access_peer {
 	size_t group_count;
 };
 
-/** access_decide - the rule: root, the daemon's user and the group may do all. Pure. */
+/**
+ * access_decide - return the peer's access level. It has no side effects.
+ *
+ * Root, the daemon's user and members of the control group have full access. Other users have read
+ * access if others_read is set.
+ */
 enum access_level access_decide(const struct access_rule *rule, const struct access_peer *peer);
 
 /**
- * access_of_socket - ask the kernel who connected, then decide.
- * @uid: who it is, for messages
+ * access_of_socket - read the peer's credentials from @fd and determine its access level.
+ * @uid: receives the peer's user ID, for messages
  *
  * Returns 0, or a negative errno in @fault.
  */
@@ -44,5 +49,9 @@ int access_of_socket(const struct access_rule *rule, int fd, enum access_level *
 
 #define ACCESS_WHO_SIZE 48
 
-/** access_who - who connected, for people: "fence_pathd, user 0". The program may lie about its name. */
+/**
+ * access_describe_peer - describe the peer for log messages, as in "fence_pathd, user 0".
+ *
+ * The process name is not trustworthy, because a process can change it.
+ */
 void access_who(int fd, char text[ACCESS_WHO_SIZE]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Maps that services need. */
+/* Varlink methods that mark maps as required by services (`pathctl bind`). */
 #include "manager/bindings.h"
 
 #include "methods.h"

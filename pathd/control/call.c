@@ -17,20 +17,20 @@
 #define ERROR_NAME_MAX 96
 
 struct call {
-	struct list node; /* of all calls */
+	struct list node; /* in the server's list of calls */
 	struct control *control;
-	struct client *client; /* NULL: nobody waits */
+	struct client *client; /* NULL: oneway call, or the client disconnected */
 	struct varlink_call request;
 	char oneway_caller[ACCESS_WHO_SIZE]; /* a oneway call has no client to query later */
 
-	/* While the manager works on it. */
+	/* State of the awaited manager command. */
 	const char *kind;
 	const char *what;
-	const char *list; /* name of the list of results */
+	const char *list; /* name of the results array in the reply */
 	struct json_object *results;
-	struct json_object *more; /* of the answer; NULL: nothing */
-	char unchanged[200]; /* why nothing had to be done; "": something was, */
-	bool changed;        /* by the first of several commands */
+	struct json_object *more; /* additional reply members, or NULL */
+	char unchanged[200]; /* why the command changed nothing; "" if it did */
+	bool changed;        /* the first of two chained commands changed something */
 	void (*then)(struct call *call);
 
 	void (*orphaned)(struct call *call, void *owner);
@@ -164,7 +164,7 @@ bool call_texts(struct call *call, const char *name, const char **out, size_t *c
 	return true;
 }
 
-/* ---- answers ---- */
+/* ---- replies ---- */
 
 static void send_answer(struct call *call, struct json_object *parameters, const char *error,
 			bool continues)
@@ -258,7 +258,7 @@ void call_slow_subscriber(struct call *call)
 	call_fault(call, "events", "subscription", &fault);
 }
 
-/* ---- commands of the manager ---- */
+/* ---- manager commands ---- */
 
 static void on_part(void *owner, const struct manager_part *part)
 {
@@ -277,7 +277,7 @@ static void on_part(void *owner, const struct manager_part *part)
 	json_object_array_add(call->results, result);
 }
 
-/* Of a command with one outcome only this is told. */
+/* For a command with a single result, record only whether it left everything unchanged. */
 static void on_only_part(void *owner, const struct manager_part *part)
 {
 	struct call *call = owner;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A call being answered. The server checks it against the interface description and hands it to
- * its method, which ends it exactly once, at once or later, with one of the functions that say
- * "ends the call". When the client goes away in between, the answer is dropped silently.
+ * A Varlink call in progress. The server validates the call against the interface description and
+ * passes it to its method handler. The handler must finish the call exactly once, immediately or
+ * later, with one of the functions documented as finishing it. That frees the call. If the client
+ * has disconnected by then, the reply is discarded.
  */
 #pragma once
 
@@ -26,105 +27,119 @@ struct manager_reply;
 
 /** A method of the interface. */
 struct method {
-	const char *name; /* NULL ends a table */
+	const char *name; /* NULL terminates a table */
 	void (*handle)(struct call *call);
-	bool read;   /* changes nothing: allowed to others when the administrator says so */
-	bool stream; /* only with `more` */
+	bool read;   /* read-only: allowed with ACCESS_READ */
+	bool stream; /* must be called with `more` */
 };
 
-/** call_manager - whom to ask. */
+/** call_manager - return the manager, which executes the commands. */
 struct manager *call_manager(const struct call *call);
 
-/** call_control - the server; for what is about itself. */
+/** call_control - return the control server, for methods that concern the server itself. */
 struct control *call_control(const struct call *call);
 
-/** call_who - who asks, for the log; as access_who(). */
+/** call_describe_peer - describe the client for log messages, like access_describe_peer(). */
 void call_who(const struct call *call, char text[ACCESS_WHO_SIZE]);
 
-/* ---- parameters; types and names were checked before ---- */
+/* ---- parameters; their names and types are already validated ---- */
 
-/** call_parameters - an object, or NULL when none were given. */
+/** call_parameters - return the parameter object, or NULL if the call has none. */
 struct json_object *call_parameters(const struct call *call);
 
-/** A text, or NULL when it is absent. Valid as long as the call. */
+/** Return a string parameter, or NULL if it is missing. It is valid until the call is finished. */
 const char *call_text(const struct call *call, const char *name);
 
-/** A flag; false when it is absent. */
+/** Return a boolean parameter, or false if it is missing. */
 bool call_flag(const struct call *call, const char *name);
 
-/** An object or array, or NULL. */
+/** Return an object or array parameter, or NULL if it is missing. */
 struct json_object *call_object(const struct call *call, const char *name);
 
 #define CALL_TEXTS_MAX 64
 
 /**
- * call_texts - a list of texts, at most CALL_TEXTS_MAX; none when it is absent.
+ * call_texts - read an array of at most CALL_TEXTS_MAX strings. A missing array is empty.
  *
- * Returns false after it refused the call, which ends the call.
+ * Returns false if the parameter is invalid. The call has then been finished with an error.
  */
 bool call_texts(struct call *call, const char *name, const char **out, size_t *count);
 
 /**
- * call_number - a number within limits.
- * @out: untouched when the parameter is absent
+ * call_number - read an integer parameter in the range @least .. @most.
+ * @out: unchanged if the parameter is missing
  *
- * Returns false after it refused the call, which ends the call.
+ * Returns false if the parameter is invalid. The call has then been finished with an error.
  */
 bool call_number(struct call *call, const char *name, int64_t least, int64_t most, int64_t *out);
 
-/* ---- answers ---- */
+/* ---- replies ---- */
 
-/** call_reply - ends the call. @parameters is consumed; NULL: an empty answer. */
+/** call_reply - finish the call with a reply. Takes ownership of @parameters, which may be NULL. */
 void call_reply(struct call *call, struct json_object *parameters);
-/** The same with the one parameter @name. @value is consumed. */
+/** Like call_reply(), with the single parameter @name. Takes ownership of @value. */
 void call_reply_with(struct call *call, const char *name, struct json_object *value);
 
 /**
- * call_continue - one of several answers; the call goes on.
+ * call_continue - send one of several replies, without finishing the call.
  *
- * Returns false when the client is gone or does not read: then the caller ends the call.
+ * Returns false if the client has disconnected or is not reading. The caller must then finish the
+ * call.
  */
 bool call_continue(struct call *call, struct json_object *parameters);
 
-/** call_continue_text - the same with a whole message, @length bytes with the NUL, which is copied. */
+/**
+ * call_continue_text - like call_continue(), but copy and send an already formatted @message.
+ * @length includes the NUL.
+ */
 bool call_continue_text(struct call *call, const char *message, size_t length);
 
-/** call_refuse - ends the call: a parameter is wrong. @allowed: ", "-separated values, or "". */
+/**
+ * call_invalid_parameter - finish the call with an InvalidParameter error.
+ * @allowed: the valid values, separated by ", ", or ""
+ */
 void call_refuse(struct call *call, const char *parameter, const char *reason, const char *allowed);
 
 /**
- * call_fault - ends the call with the error that fits the fault's code.
- * @kind: noun of the thing: "map"; @what: the thing as the user wrote it
+ * call_fault - finish the call with the Varlink error that corresponds to @fault.
+ * @kind: the object type, such as "map"
+ * @what: the object's name as the user entered it
  */
 void call_fault(struct call *call, const char *kind, const char *what, const struct fault *fault);
 
 /**
- * call_slow_subscriber - ends the call: what waits unsent is dropped, the client is told so.
+ * call_slow_subscriber - discard the unsent events and finish the call with a SlowSubscriber error.
  */
 void call_slow_subscriber(struct call *call);
 
-/* ---- commands of the manager ---- */
+/* ---- manager commands ---- */
 
 /**
- * call_await - the reply structure for a command that has one outcome: it ends the call with an
- * empty answer or with the fault.
- * @kind, @what: as in call_fault(); they live as long as the call
+ * call_await - return the reply callbacks for a manager command with a single result.
+ * @kind, @what: as in call_fault(); must remain valid until the call is finished
+ *
+ * When the command completes, the callbacks finish the call with an empty reply or with the error.
  */
 struct manager_reply call_await(struct call *call, const char *kind, const char *what);
 
 /**
- * call_await_parts - for a command with an outcome per object: it ends the call with the list
- * @list of Results, and `fault` when not all is well.
+ * call_await_parts - like call_await(), for a command with one result per object.
+ *
+ * The reply has an array of Result objects named @list, and a `fault` member if the command failed.
  */
 struct manager_reply call_await_parts(struct call *call, const char *kind, const char *what,
 				      const char *list);
 
-/** call_add_text - beside the outcome; @name is static. @text: NULL or "": nothing */
+/**
+ * call_add_text - add a string member to the reply of an awaited command.
+ * @name: a static string
+ * @text: if NULL or "", nothing is added
+ */
 void call_add_text(struct call *call, const char *name, const char *text);
 
-/** call_changed - for the @then below: had the command anything to do? */
+/** call_changed - return true if the command changed anything. For use in a @then callback. */
 bool call_changed(const struct call *call);
 
-/** call_await_then - as call_await(), but success calls @then, which ends the call. */
+/** call_await_then - like call_await(), but on success call @then, which must finish the call. */
 struct manager_reply call_await_then(struct call *call, const char *kind, const char *what,
 				     void (*then)(struct call *call));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What each cause is called, which error of the interface it is, and what helps. */
+/* The table of error causes, each with its name, Varlink error, status and hint for the user. */
 #include <stddef.h>
 #include <errno.h>
 
@@ -7,7 +7,7 @@
 #include "pathd/cause.h"
 
 static const struct cause_row rows[] = {
-	/* What an errno says by itself. */
+	/* Errors that have only an errno. */
 	{ CAUSE_OF_CODE, ENOENT, "not-found", "NotFound", CAUSE_STATUS_FAILED,
 	  "check the name" },
 	{ CAUSE_OF_CODE, EEXIST, "exists", "Exists", CAUSE_STATUS_FAILED,
@@ -50,7 +50,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_OF_CODE, EOPNOTSUPP, "not-supported", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "this daemon cannot do that; `pathctl status` shows its version" },
 
-	/* Reservations: each has an errno of its own. */
+	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_OF_CODE, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
 	  "another node took our key away; when this node may write again: `pathctl pr unfence`" },
 	{ CAUSE_OF_CODE, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
@@ -63,7 +63,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_OF_CODE, EBADE, "reserved", "Failed", CAUSE_STATUS_CONFLICT,
 	  "`pathctl pr status` shows what is reserved, and by whom" },
 
-	/* The target's answer to a login. */
+	/* Login status codes from the target. */
 	{ CAUSE_LOGIN_REFUSED, 0, "login-refused", "Failed", CAUSE_STATUS_FAILED,
 	  "the target says no more than that: its log tells why" },
 	{ CAUSE_LOGIN_UNAUTHENTICATED, 0, "login-unauthenticated",
@@ -97,7 +97,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_LOGIN_NO_RESOURCES, 0, "login-no-resources", "Failed", CAUSE_STATUS_FAILED,
 	  "the storage is short of memory or sessions; a persistent login goes on trying" },
 
-	/* What we found before or during a login. */
+	/* Errors that pathd detects before or during a login. */
 	{ CAUSE_SECRET_MISSING, 0, "secret-missing", "AuthenticationFailed", CAUSE_STATUS_FAILED,
 	  "give them with --user and --secret-file, or see `required` in [chap] of pathd.conf" },
 	{ CAUSE_TARGET_SECRET_MISSING, 0, "target-secret-missing",
@@ -121,7 +121,10 @@ static const struct cause_row rows[] = {
 	  "check the spelling, and whether `getent hosts` finds the name; an address needs no name "
 	  "service" },
 
-	/* Whoever mistyped an address must hear that it is on record. */
+	/*
+	 * The hints mention that the portal or server stays stored, in case its address was
+	 * mistyped.
+	 */
 	{ CAUSE_DISCOVERY_REFUSED, 0, "discovery-refused",
 	  "AuthenticationFailed", CAUSE_STATUS_FAILED,
 	  "it must let in this host's name (`pathctl node show`); where it wants a password: "
@@ -153,7 +156,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_BAD_CONFIGURATION, 0, "bad-configuration", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "nothing was changed; `man pathd.conf` tells what may stand there" },
 
-	/* What was named is not there, or is there already. */
+	/* The specified object does not exist. */
 	{ CAUSE_NO_PORTAL, 0, "no-portal", "NotFound", CAUSE_STATUS_FAILED,
 	  "`pathctl portal list` shows the portals there are" },
 	{ CAUSE_NO_ISNS_SERVER, 0, "no-isns-server", "NotFound", CAUSE_STATUS_FAILED,
@@ -172,7 +175,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_NO_DEVICE, 0, "no-device", "TimedOut", CAUSE_STATUS_UNKNOWN,
 	  "its paths are there, so udev may be behind: `udevadm settle` waits for it, then ask again" },
 
-	/* What was asked for would harm somebody. */
+	/* The request would disrupt users of a map or disk. */
 	{ CAUSE_MAP_IN_USE, 0, "map-in-use", "Busy", CAUSE_STATUS_FAILED,
 	  "disconnect its clients first, or use --force" },
 	{ CAUSE_DISK_IN_USE, 0, "disk-in-use", "Busy", CAUSE_STATUS_FAILED,
@@ -189,7 +192,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_UNIT_THERE, 0, "unit-there", "Busy", CAUSE_STATUS_FAILED,
 	  "only a map whose unit is gone can be forgotten: log out from its targets first" },
 
-	/* Usage. */
+	/* Usage errors. */
 	{ CAUSE_BAD_POLICY, 0, "bad-policy", "InvalidValue", CAUSE_STATUS_FAILED,
 	  "`pathctl policy list` shows the policies, `pathctl path list MAP` the paths" },
 	{ CAUSE_BAD_TARGET, 0, "bad-target", "InvalidValue", CAUSE_STATUS_FAILED,
@@ -207,7 +210,9 @@ static const struct cause_row rows[] = {
 	{ CAUSE_NO_RESERVATIONS, 0, "no-reservations", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "`pathctl pr status` shows what the unit can; see [reservation] in pathd.conf(5)" },
 
-	/* Rights and limits of clients of the daemon, and its state database. */
+	/*
+	 * Errors of the control socket (connection, permissions, limits) and of the state database.
+	 */
 	{ CAUSE_NO_DAEMON, 0, "no-daemon", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "start it with `systemctl start pathd`, or `pathd` in the foreground; --socket names "
 	  "another socket" },
@@ -236,7 +241,7 @@ static const struct cause_row rows[] = {
 	  "look at the disk and the rights of the state folder (/var/lib/pathd); nothing was "
 	  "changed" },
 
-	/* All others. */
+	/* Default for all other errors. It must be the last entry. */
 	{ CAUSE_OF_CODE, 0, "failed", "Failed", CAUSE_STATUS_FAILED,
 	  "`pathctl events` and the journal of pathd tell more" },
 };

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * One connection. Calls are taken one after the other: the next is looked at when the one before
- * has its last answer, so answers come in order and a client cannot pile up work.
+ * One connection to the control socket. Calls are processed one at a time: the next is parsed only
+ * after the final reply to the previous one. So replies are in order, and a client cannot queue up
+ * unbounded work.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -24,16 +25,16 @@ struct chunk {
 struct client {
 	struct list node;
 	struct control *control;
-	struct call *call; /* being answered, or NULL */
+	struct call *call; /* the call in progress, or NULL */
 	enum access_level access;
 	int fd;
 	sd_event_source *io;
 	struct varlink_input input;
 	struct list chunks;
 	size_t unsent;
-	bool again;     /* in the next round, go on with what was read already */
-	bool ended;     /* nothing more comes in */
-	bool finishing; /* close when all is sent */
+	bool again;     /* process buffered input in the next round */
+	bool ended;     /* no more input will arrive */
+	bool finishing; /* close once all output is sent */
 	bool broken;    /* close now */
 };
 
@@ -104,7 +105,10 @@ static void fill(struct client *client)
 		client->broken = true;
 }
 
-/* Takes whole messages until one keeps us waiting; true: there may be more to take. */
+/*
+ * Dispatch buffered messages until a call has to wait or the per-wakeup limit is reached. Returns
+ * true if more messages may be ready.
+ */
 static bool take_messages(struct client *client)
 {
 	const char *message;
@@ -116,7 +120,7 @@ static bool take_messages(struct client *client)
 		    !varlink_input_next(&client->input, &message, &length))
 			return false;
 		dispatch_message(client->control, client, message, length);
-		/* It may hold a secret. */
+		/* The message may contain a secret. */
 		explicit_bzero((char *)message, length);
 	}
 	return true;
@@ -134,7 +138,10 @@ static void work(struct client *client, bool hung_up)
 	more = more || (blocked && client->unsent < CONTROL_UNSENT_MAX);
 	if (!more && !client->call && client->unsent == 0 && (client->ended || client->finishing))
 		client->broken = true;
-	/* Who hung up reads no answer; but what it sent before still counts. */
+	/*
+	 * After a hangup, close without sending the replies, but first process the calls already
+	 * received.
+	 */
 	if (hung_up && client->ended && !more)
 		client->broken = true;
 	if (client->broken) {
@@ -234,7 +241,7 @@ void client_send(struct client *client, char *bytes, size_t length, bool droppab
 	if (!bytes || !chunk) {
 		free(bytes);
 		free(chunk);
-		client->finishing = true; /* an answer is lost: the client must not wait for it */
+		client->finishing = true; /* a reply was lost, so do not leave the client waiting */
 		go_on_later(client);
 		return;
 	}

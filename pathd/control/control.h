@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The control socket: a Varlink server on RUN_DIR/pathd.sock that turns calls into commands of
- * the manager and its views into answers. It runs in the loop and never blocks; a call that
- * takes time is answered when the manager says so.
+ * The control socket: a Varlink server on RUN_DIR/pathd.sock. It translates calls into manager
+ * commands, and the manager's views into replies. It runs in the main event loop and never blocks.
+ * A long-running call gets its reply when the manager reports completion.
  */
 #pragma once
 
@@ -16,49 +16,58 @@ struct manager;
 struct sd_event;
 
 /**
- * control_open - make the socket and answer calls from now on.
- * @event, @manager: outlive the server
- * @config: run_dir, others_read are read here and not later
+ * control_open - create the socket and start serving calls.
+ * @event, @manager: must outlive the server
+ * @config: run_dir and others_read are read only here
  *
- * A socket file left behind by a daemon that is gone is replaced; -EADDRINUSE when another daemon
- * answers on it. The socket is 0660 (0666 with others_read).
- * Returns 0 and *out, or a negative errno in @fault. May block shortly (set-up).
+ * A stale socket file is replaced. The socket's mode is 0660, or 0666 with others_read. This
+ * function may block briefly.
+ *
+ * Returns 0 and sets *out, or a negative errno in @fault: -EADDRINUSE if another daemon is
+ * listening on the socket.
  */
 int control_open(struct sd_event *event, struct manager *manager, const struct config *config,
 		 struct control **out, struct fault *fault);
 
-/** control_set_group - members of the group may use the socket, too. */
+/** control_set_group - give the members of group @gid full access to the socket. */
 void control_set_group(struct control *control, uint32_t gid);
 
-/** What a reload has changed. Valid during the call. */
+/** The result of a configuration reload. Valid only during the callback. */
 struct control_reloaded {
-	const char *needs_restart; /* an option that only a restart applies, or NULL */
-	char changed[1000];        /* options that count now: "session.path-timeout map.policy" */
+	const char *needs_restart; /* a changed option that requires a restart, or NULL */
+	char changed[1000];        /* applied options: "session.path-timeout map.policy" */
 };
 
 /**
- * How a reload ended; called once, in the loop, and never after control_close().
- * @outcome: valid unless there is a @fault: that is why the old configuration stays
+ * Completion callback of a reload. It is called once, in the main event loop, and never after
+ * control_close().
+ * @outcome: valid only if @fault is NULL
+ * @fault: if set, the reload failed and the old configuration remains in effect
  */
 typedef void (*control_reloaded_fn)(void *waiter, const struct control_reloaded *outcome,
 				    const struct fault *fault);
 
 /**
- * control_on_reload - how to read the configuration again; without it Reload is NotSupported.
- * @reload: called in the loop; does not block, but calls @done then or later
+ * control_on_reload - set the function that reloads the configuration.
+ * @reload: called in the main event loop; must not block, and calls @done immediately or later
+ *
+ * Without such a function, the Reload method fails with NotSupported.
  */
 void control_on_reload(struct control *control,
 		       void (*reload)(void *owner, control_reloaded_fn done, void *waiter),
 		       void *owner);
 
 /**
- * control_reconfigure - the configuration was read again. Which secrets are accepted changes at
- * once; who may connect is the socket's, which is as it was at the start.
+ * control_reconfigure - apply a reloaded configuration.
+ *
+ * The rules for accepted CHAP secrets change immediately. The socket's access rules stay as they
+ * were at startup.
  */
 void control_reconfigure(struct control *control, const struct config *config);
 
 /**
- * control_close - drop all clients and remove the socket. Call it before manager_close(). NULL is
- * allowed.
+ * control_close - disconnect all clients and remove the socket.
+ *
+ * Call it before manager_close(). NULL is allowed.
  */
 void control_close(struct control *control);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* From a message to a method: everything that is the same for all of them. */
+/*
+ * Dispatching of calls to method handlers, with the parsing, access check and validation that all
+ * methods share.
+ */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -98,7 +101,10 @@ void dispatch_message(struct control *control, struct client *client, const char
 		dispatch_refuse(client, &fault);
 		return;
 	}
-	/* The JSON lives as long as the call, which may end before this function does. */
+	/*
+	 * Hold a reference to the JSON, because the call may be finished and freed before we
+	 * return.
+	 */
 	request = parsed;
 	json_object_get(request.message);
 	call = call_new(control, client, &parsed);

@@ -21,10 +21,10 @@ struct subscriber {
 	struct list node;
 	struct call *call;
 	struct manager_subscription *subscription;
-	const char *nouns[CALL_TEXTS_MAX]; /* in the call */
+	const char *nouns[CALL_TEXTS_MAX]; /* object types to report; point into the call */
 	size_t noun_count;
-	bool all; /* they were not given */
-	sd_event_source *end;      /* a subscription cannot be ended from inside its own event */
+	bool all; /* no filter was given */
+	sd_event_source *end;      /* deferred unsubscribe, which is not allowed in on_event() */
 	bool slow;
 };
 
@@ -78,7 +78,10 @@ static struct json_object *event_json(const struct manager_event *event)
 	return object;
 }
 
-/* A thousand paths that come back are a thousand events: each is put into words once for all. */
+/*
+ * Format each event only once for all subscribers, because events come in bursts: a thousand
+ * recovering paths produce a thousand events.
+ */
 static const struct event_message *format_event(struct control *control,
 						const struct manager_event *event)
 {
@@ -121,7 +124,7 @@ static int on_end(sd_event_source *source, void *owner)
 	return 0;
 }
 
-/* The client went away. */
+/* The client has disconnected. */
 static void on_orphaned(struct call *call, void *owner)
 {
 	subscriber_free(owner);
@@ -145,7 +148,7 @@ static int begin(struct subscriber *subscriber, uint64_t after, struct fault *fa
 		return result;
 	call_set_orphaned(call, on_orphaned, subscriber);
 	if (!subscriber->slow)
-		call_continue(call, NULL); /* it stands */
+		call_continue(call, NULL); /* confirm the subscription */
 	return 0;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The event stream. */
+/* Event subscriptions (the Subscribe method). */
 #pragma once
 
 #include <stddef.h>
@@ -7,15 +7,15 @@
 
 struct control;
 
-/** The last event as all subscribers get it. Zeroed: none. */
+/** The most recent event, formatted once for all subscribers. Zeroed if there is none. */
 struct event_message {
 	uint64_t sequence;
 	size_t length; /* with the NUL */
 	char *text;    /* owned */
 };
 
-/** subscribers_end - end all subscriptions without an answer. */
+/** subscribers_cancel_all - cancel all subscriptions without sending a reply. */
 void subscribers_end(struct control *control);
 
-/** subscribers_count - how many there are. */
+/** subscribers_count - return the number of subscribers. */
 size_t subscribers_count(struct control *control);

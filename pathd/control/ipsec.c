@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Portals that are only spoken to through IPsec. */
+/* Varlink methods for portals that may only be reached through IPsec. */
 #include <json-c/json.h>
 #include <string.h>
 
@@ -9,7 +9,8 @@
 
 #include "methods.h"
 
-#define KEY_MIN 16 /* our limit: who plays the portal once can try keys at home */
+/* our limit: an attacker who impersonates the portal once can guess keys offline */
+#define KEY_MIN 16
 
 static bool read_key(struct call *call, struct secret *out)
 {

@@ -17,7 +17,7 @@ static const char *text(struct json_object *options, const char *name)
 	return value ? json_object_get_string(value) : NULL;
 }
 
-/* @name: as the interface lets it through; NULL: nothing was said */
+/* Convert the `auth` option, which is already validated. @name is NULL if it was omitted. */
 static enum store_auth auth(const char *name)
 {
 	if (!name || strcmp(name, "none") == 0)
@@ -52,7 +52,7 @@ static bool refuse(struct call *call, const char *parameter, const char *reason)
 	return false;
 }
 
-/* User and secrets belong to the method of authentication that is asked for. */
+/* Read the authentication options. The users and secrets must match the requested method. */
 static bool read_auth(struct call *call, struct json_object *options, struct login_options *out)
 {
 	struct manager_login_options *manager = &out->manager;
@@ -89,7 +89,7 @@ static bool read_auth(struct call *call, struct json_object *options, struct log
 	return true;
 }
 
-/* A number of the options; false: refused. */
+/* Read a numeric option. Returns false if it is out of range, after finishing the call. */
 static bool read_number(struct call *call, struct json_object *options, const char *name,
 			int64_t least, int64_t most, bool *has, int64_t *out)
 {
@@ -109,7 +109,7 @@ static bool read_number(struct call *call, struct json_object *options, const ch
 	return false;
 }
 
-/* The interface has checked that a word is one of the allowed. */
+/* Return the index of @text among the option's values. idl_check() has ensured that it is one. */
 static uint32_t word_value(const struct login_option *option, const char *text)
 {
 	char word[32];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* LoginOptions of the interface as the manager takes them. */
+/* Conversion of the Varlink type LoginOptions to the manager's login options. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,18 +10,19 @@
 struct call;
 struct json_object;
 
-/** On the stack of a method; for `cleanup(login_options_wipe)`, zeroed first. */
+/** Declare it on the method handler's stack, zeroed and with `cleanup(login_options_wipe)`. */
 struct login_options {
-	struct manager_login_options manager; /* points at the others */
+	struct manager_login_options manager; /* points to the secrets below */
 	struct secret secret;
 	struct secret target_secret;
 };
 
 /**
- * login_options_read - from the parameter `options`; wipes the secrets in the call's JSON.
- * @out: its texts live as long as the call
+ * login_options_read - read the parameter `options`, and wipe the secrets in the call's JSON.
+ * @out: its strings are valid until the call is finished
  *
- * Returns false after it refused the call (a secret without mutual_chap, …), which ends the call.
+ * Returns false if the options are invalid, such as a target secret without mutual_chap. The call
+ * has then been finished with an error.
  */
 bool login_options_read(struct call *call, struct login_options *out);
 
@@ -29,10 +30,10 @@ bool login_options_read(struct call *call, struct login_options *out);
 void login_options_wipe(struct login_options *options);
 
 /**
- * secret_read - a secret out of a call's JSON, where it is overwritten.
- * @parameter: its whole name, for the refusal
+ * secret_read - read the secret in the member @name of @object, and wipe it in the JSON.
+ * @parameter: the parameter's full name, for the error
  *
- * Returns false after it refused the call, which ends the call.
+ * Returns false if the secret is invalid. The call has then been finished with an error.
  */
 bool secret_read(struct call *call, struct json_object *object, const char *name,
 		 const char *parameter, struct secret *out);

@@ -3,5 +3,8 @@
 
 struct call;
 
-/** call_reply_map - ends the call with a map that is there, and its paths. @name: also its alias or WWID */
+/**
+ * call_reply_map - finish the call with a description of a map and its paths.
+ * @name: the name, alias or WWID of an existing map
+ */
 void call_reply_map(struct call *call, const char *name);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Options that several methods about maps take. */
+/* Parameters that several map methods share. */
 #pragma once
 
 #include <stdbool.h>
@@ -8,5 +8,8 @@
 
 struct call;
 
-/** failback_read - the parameter `failback`; false: it is absent and @failback untouched. */
+/**
+ * failback_read - read the parameter `failback`. If it is missing, returns false and leaves
+ * @failback unchanged.
+ */
 bool failback_read(const struct call *call, enum policy_failback *failback);

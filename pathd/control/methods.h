@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The tables of methods, one per noun; a new noun is a file and a line in methods.c. */
+/*
+ * The method tables, one per object type. To add a type, add a source file and list its table in
+ * methods.c.
+ */
 #pragma once
 
 #include "call.h"

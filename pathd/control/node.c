@@ -34,7 +34,9 @@ static const char *ids_source_name(enum manager_ids_source source)
 	return "none";
 }
 
-/* Empty while one of the ids is missing. */
+/*
+ * Add this node's reservation key. It is empty unless both the cluster ID and the node ID are set.
+ */
 static void put_key(struct json_object *answer, const struct manager_node_ids *ids)
 {
 	char text[RESERVATION_KEY_TEXT_SIZE] = "";

@@ -13,14 +13,14 @@
 #include "paths.h"
 
 struct wanted {
-	const char *name; /* SESSION:LUN, PORTAL/LUN, or an id */
+	const char *name; /* SESSION:LUN, PORTAL/LUN, or an ID */
 	uint32_t id;
 	enum manager_path_state state;
 	size_t count;
-	char found[200]; /* the names of all */
+	char found[200]; /* names of all matches, for the error message */
 };
 
-/* The port may be left out where it is the usual one. */
+/* Match a name of the form PORTAL/LUN. The default port may be omitted. */
 static bool is_at(const struct manager_path_view *view, const char *name)
 {
 	const char *slash = strrchr(name, '/');

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Paths by the names that people write. */
+/* Lookup of paths by the names that users enter. */
 #pragma once
 
 #include <stdint.h>
@@ -8,10 +8,11 @@ struct fault;
 struct manager;
 
 /**
- * path_by_name - SESSION:LUN, PORTAL/LUN or an id.
- * @map: only among its paths; NULL: any
+ * path_by_name - find a path by SESSION:LUN, PORTAL/LUN or its ID.
+ * @map: search only the paths of this map; NULL: search all paths
  *
- * Returns 0 and *path_id, -ENOENT, or -EINVAL: several are called so, see @fault.
+ * Returns 0 and sets *path_id, or a negative errno in @fault: -ENOENT, or -EINVAL if the name is
+ * ambiguous.
  */
 int path_by_name(struct manager *manager, const char *map, const char *path, uint32_t *path_id,
 		 struct fault *fault);

@@ -74,7 +74,9 @@ static bool read_settings(struct call *call, struct policy_path_setting *setting
 	return true;
 }
 
-/* The policy is set; now the failback that came with it. */
+/*
+ * Apply the `failback` parameter. If the call also sets a policy, this runs after that succeeded.
+ */
 static void set_failback(struct call *call)
 {
 	const char *map = call_text(call, "map");

@@ -11,7 +11,7 @@
 
 #include "methods.h"
 
-/* ---- what is the case ---- */
+/* ---- queries ---- */
 
 static void on_list(struct call *call)
 {
@@ -40,7 +40,7 @@ static void on_list_fences(struct call *call)
 	call_reply_with(call, "fences", fences);
 }
 
-/* ---- to change it ---- */
+/* ---- changes ---- */
 
 static enum dsm_reservation_verb verb_of(const char *action)
 {
@@ -55,10 +55,10 @@ static enum dsm_reservation_verb verb_of(const char *action)
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcmp(names[i], action) == 0)
 			return (enum dsm_reservation_verb)i;
-	return DSM_RESERVATION_VERIFY; /* the interface lets nothing else through */
+	return DSM_RESERVATION_VERIFY; /* the only other value that the interface allows */
 }
 
-/* The key of another node of this cluster. */
+/* Convert the parameter `node`, if present, to the reservation key of that cluster node. */
 static bool read_node(struct call *call, const struct manager_node_ids *ids, uint64_t *key)
 {
 	int64_t node = 0;
@@ -75,7 +75,7 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 	return true;
 }
 
-/* Whose key goes away: key, or node with fence. */
+/* Read the key to preempt from `key` or, for a fence only, from `node`. */
 static bool read_victim(struct call *call, const struct manager_node_ids *ids,
 			struct dsm_reservation_order *order)
 {
@@ -109,7 +109,10 @@ static bool read_victim(struct call *call, const struct manager_node_ids *ids,
 	return true;
 }
 
-/* A type that one nexus alone could write with would shut out our own other paths. */
+/*
+ * Accept only reservation types that all registrants share. A type that lets only one I_T nexus
+ * write would block this node's other paths.
+ */
 static bool read_type(struct call *call, struct dsm_reservation_order *order)
 {
 	const char *text = call_text(call, "type");
@@ -128,7 +131,9 @@ static bool read_type(struct call *call, struct dsm_reservation_order *order)
 	return false;
 }
 
-/* What reaches beyond this cluster's rules must be meant. */
+/*
+ * Require force for CLEAR, and for preempting a key that does not belong to a node of this cluster.
+ */
 static int check_meant(const struct manager_node_ids *ids,
 		       const struct dsm_reservation_order *order, struct fault *fault)
 {

@@ -50,7 +50,7 @@ static void on_done(void *owner, const struct manager_scsi_answer *answer,
 	call_reply(owner, parameters);
 }
 
-/* Returns false after it refused the call. */
+/* Read a hex parameter. Returns false if it is invalid, after finishing the call. */
 static bool read_bytes(struct call *call, const char *name, uint8_t *bytes, size_t room,
 		       size_t *count)
 {
@@ -65,7 +65,7 @@ static bool read_bytes(struct call *call, const char *name, uint8_t *bytes, size
 	return true;
 }
 
-/* A map, or a session and a LUN; as above. */
+/* Read which LUN to address: a map, or a session and a LUN. Returns false like read_bytes(). */
 static bool read_unit(struct call *call, struct manager_scsi_command *command)
 {
 	int64_t session = -1, lun = -1;

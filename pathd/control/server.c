@@ -34,7 +34,7 @@ struct control {
 	struct idl *service_idl;
 	char path[CONFIG_PATH_MAX + 16];
 	int fd;
-	int spare_fd; /* given up to turn clients away when there are no descriptors left */
+	int spare_fd; /* closed on EMFILE, so that a connection can be accepted and rejected */
 	sd_event_source *listener;
 	sd_event_source *round;
 	unsigned int secret_exceptions;
@@ -141,7 +141,10 @@ static int on_round(sd_event_source *source, int fd, uint32_t events, void *owne
 	for (size_t left = control_client_count(control); left > 0; left--) {
 		struct list *node = control->clients.next;
 
-		/* When this turn is over too soon, the next one begins with the others. */
+		/*
+		 * Rotate the list, so that a round that is cut short resumes with the remaining
+		 * clients.
+		 */
 		list_remove(node);
 		list_append(&control->clients, node);
 		client_round(client_of_node(node));
@@ -158,7 +161,7 @@ void control_client_gone(struct control *control, struct client *client)
 	client_free(client);
 }
 
-/* One answer to a question that was not asked yet: no room. Whatever comes of it, we close. */
+/* Send a LimitReached error without waiting for a call, then close the connection in any case. */
 static void turn_away(int fd)
 {
 	struct json_object *parameters = NULL;
@@ -176,7 +179,10 @@ static void turn_away(int fd)
 	close(fd);
 }
 
-/* A connection that stays pending would wake us for ever. */
+/*
+ * Accept and reject a connection after EMFILE. If it stayed pending, it would wake the event loop
+ * continuously.
+ */
 static void accept_without_descriptors(struct control *control, int listener)
 {
 	int fd;
@@ -215,7 +221,7 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 	return 0;
 }
 
-/* A file without a daemon behind it is left over from one that was killed. */
+/* Remove the socket file if no daemon listens on it, as happens after a daemon was killed. */
 static int remove_leftover(const struct sockaddr_un *address, struct fault *fault)
 {
 	cleanup(closep) int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -254,12 +260,15 @@ static int listen_on_path(struct control *control, const struct config_daemon *c
 	if (remove_leftover(&address, fault) < 0)
 		return fault->code;
 	control->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	/* The file is born with the socket's rights: nobody gets in before we have set them. */
+	/*
+	 * bind() creates the file with the socket's mode, so other users cannot connect until the
+	 * final mode is set.
+	 */
 	if (control->fd < 0 || fchmod(control->fd, 0600) < 0)
 		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
 	if (bind(control->fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
 		result = -errno;
-		control->path[0] = '\0'; /* not ours to remove */
+		control->path[0] = '\0'; /* so that control_close() does not unlink it */
 		return fault_set(fault, result, "cannot bind %s: %s", address.sun_path,
 				 strerror(-result));
 	}
@@ -296,7 +305,7 @@ static int start(struct control *control, const struct config *config, struct fa
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch %s: %s", control->path,
 				 strerror(-result));
-	/* Where accepting fails for another reason, try again, but not all the time. */
+	/* Limit the retry rate in case accept4() keeps failing with an error other than EMFILE. */
 	sd_event_source_set_ratelimit(control->listener, 1000000, CONNECTIONS_PER_SECOND);
 	return 0;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the parts of the server know of each other: connections, calls, the dispatcher. */
+/* Internal interfaces of the control server: connections, calls and dispatching. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,11 +24,11 @@ struct method;
 struct sd_event;
 struct subscriber;
 
-#define CONTROL_CLIENTS_MAX 128 /* connections; our limit */
-#define CONTROL_OTHERS_MAX 32   /* of these, by users who may only read */
+#define CONTROL_CLIENTS_MAX 128 /* our limit: connections */
+#define CONTROL_OTHERS_MAX 32   /* of these, connections without full access */
 #define CONTROL_SUBSCRIBERS_MAX 32
-#define CONTROL_UNSENT_MAX (1U << 20) /* bytes waiting for one client before it is too slow */
-#define CONTROL_CALLS_PER_WAKEUP 16   /* then others have their turn */
+#define CONTROL_UNSENT_MAX (1U << 20) /* unsent bytes at which a client is too slow */
+#define CONTROL_CALLS_PER_WAKEUP 16   /* per client, so that other work is not starved */
 
 /* ---- server.c ---- */
 
@@ -39,37 +39,48 @@ struct list *control_calls(struct control *control);
 struct list *control_subscribers(struct control *control);
 struct event_message *control_event_message(struct control *control);
 
-/** control_reload - as control_on_reload() said; -EOPNOTSUPP to @done when nobody said. */
+/**
+ * control_reload - run the function set by control_on_reload(). If there is none, call @done with
+ * -EOPNOTSUPP.
+ */
 void control_reload(struct control *control, control_reloaded_fn done, void *waiter);
 
-/** control_secret_exceptions - which secrets the configuration allows; see secret_parse(). */
+/**
+ * control_secret_exceptions - return the configured exceptions to the secret length rules. See
+ * secret_parse().
+ */
 unsigned int control_secret_exceptions(const struct control *control);
 
 /**
- * control_round_soon - client_round() for every client, after all that waits in the loop now.
+ * control_schedule_round - schedule client_round() for every client, after all event sources that
+ * are currently pending.
  */
 void control_round_soon(struct control *control);
 
-/** control_client_gone - takes @client off the list and frees it. */
+/** control_remove_client - remove @client from the list and free it. */
 void control_client_gone(struct control *control, struct client *client);
 
 /* ---- client.c: one connection ---- */
 
 /**
- * client_new - takes @fd in every case.
- * @client_list: where it is kept
+ * client_new - create a client for a connection. Takes ownership of @fd, even on failure.
+ * @client_list: the list to add the client to
  */
 int client_new(struct control *control, int fd, enum access_level access, struct list *client_list,
 	       struct client **out, struct fault *fault);
 
-/** client_free - closes; its call, if any, goes on without it. */
+/**
+ * client_free - close the connection and free the client. A call in progress continues without it.
+ */
 void client_free(struct client *client);
 
 /**
- * client_round - all that waited in the loop had its turn.
+ * client_round - raise the client's priority again and resume its buffered calls. It is called
+ * after all pending event sources have run.
  *
- * When much happens, a client's call goes before what waits, or its answer would take as many turns
- * as there are sources. But only one in a round: who asks all the time must not hold up a failover.
+ * A client's socket has a higher priority than other event sources. Otherwise, under load, a reply
+ * would take as many loop iterations as there are pending sources. The priority applies only once
+ * per round, so that a client that calls continuously cannot delay a failover.
  */
 void client_round(struct client *client);
 
@@ -79,31 +90,39 @@ enum access_level client_access(const struct client *client);
 void client_who(const struct client *client, char text[ACCESS_WHO_SIZE]);
 
 /**
- * client_send - queue @bytes (malloc()ed, taken; NULL: out of memory, the client is dropped).
- * @droppable: client_drop_unsent() may forget it
+ * client_send - queue a message for the client.
+ * @bytes: from malloc(); the client takes ownership. NULL means out of memory and closes the
+ *   connection.
+ * @droppable: client_drop_unsent() may discard the message
  */
 void client_send(struct client *client, char *bytes, size_t length, bool droppable);
 
-/** client_unsent - bytes waiting. */
+/** client_unsent - return the number of queued bytes. */
 size_t client_unsent(const struct client *client);
 
-/** client_drop_unsent - forget droppable messages of which nothing is sent yet. */
+/** client_drop_unsent - discard the droppable messages that have not been partly sent. */
 void client_drop_unsent(struct client *client);
 
-/** client_call_begun - nothing else is read until client_call_ended(). */
+/** client_call_begun - stop reading from the client until client_call_ended(). */
 void client_call_begun(struct client *client, struct call *call);
 void client_call_ended(struct client *client);
 
-/** client_finish - close once everything is sent. */
+/** client_finish - close the connection once all queued messages are sent. */
 void client_finish(struct client *client);
 
 /* ---- dispatch.c ---- */
 
-/** dispatch_message - parse, check, and call the method. Answers everything that is wrong. */
+/**
+ * dispatch_message - parse and validate a message, and call its method handler. An invalid message
+ * gets an error reply.
+ */
 void dispatch_message(struct control *control, struct client *client, const char *message,
 		      size_t length);
 
-/** dispatch_refuse - what came is not Varlink: one answer that says so, then the end. */
+/**
+ * dispatch_protocol_error - send an error for input that is not valid Varlink, then close the
+ * connection.
+ */
 void dispatch_refuse(struct client *client, const struct fault *fault);
 
 /* ---- call.c ---- */
@@ -114,25 +133,25 @@ void dispatch_refuse(struct client *client, const struct fault *fault);
  */
 struct call *call_new(struct control *control, struct client *client, struct varlink_call *request);
 
-/** call_orphan - the client is gone. */
+/** call_orphan - detach the call from its client, which has disconnected. */
 void call_orphan(struct call *call);
 
-/** call_abandon - the server ends: no answer, no callback of the manager any more. */
+/** call_abandon - free the call at shutdown, without a reply, and cancel its manager callbacks. */
 void call_abandon(struct call *call);
 
 struct call *call_of_node(struct list *node);
 
-/** call_service_error - ends the call with an error of org.varlink.service. */
+/** call_service_error - finish the call with an error of org.varlink.service. */
 void call_service_error(struct call *call, const char *error, struct json_object *parameters);
 
-/** call_set_orphaned - @orphaned is called when the client goes away; it must end the call. */
+/** call_set_orphaned - set a callback for when the client disconnects. It must finish the call. */
 void call_set_orphaned(struct call *call, void (*orphaned)(struct call *call, void *owner),
 		       void *owner);
 
 /* ---- methods.c ---- */
 
-/** method_find - of our interface; NULL when there is none. */
+/** method_find - look up a method of org.pathd by name. Returns NULL if there is none. */
 const struct method *method_find(const char *name);
 
-/** method_at - the @index'th of all, or NULL past the last. */
+/** method_at - return the method at @index across all tables, or NULL past the last. */
 const struct method *method_at(size_t index);

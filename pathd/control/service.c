@@ -9,7 +9,7 @@
 #include "service.h"
 #include "varlink-idl.h"
 
-/* Source: https://varlink.org/Service; reason and allowed are ours. */
+/* Source: https://varlink.org/Service. The members `reason` and `allowed` are pathd extensions. */
 const char interface_service_text[] =
 	"# What every Varlink service offers.\n"
 	"interface org.varlink.service\n"
@@ -61,7 +61,7 @@ static void get_description(struct call *call)
 		call_service_error(call, "InterfaceNotFound", parameters);
 		return;
 	}
-	/* Not put_text(): its lines are to stay. */
+	/* put_text() would replace the newlines. */
 	put(parameters, "description", json_object_new_string(text));
 	call_reply(call, parameters);
 }

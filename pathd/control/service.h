@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* org.varlink.service: who we are and what we offer. Allowed to everybody who can connect. */
+/*
+ * The org.varlink.service interface, which describes the daemon and its interfaces. Any client that
+ * can connect may call it.
+ */
 #pragma once
 
 struct call;
 struct varlink_call;
 
-/** service_handle - answers any method of org.varlink.service; ends the call. */
+/** service_handle - handle a method of org.varlink.service and finish the call. */
 void service_handle(struct call *call, const struct varlink_call *request);

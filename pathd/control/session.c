@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Login, logout, and what there is of sessions. */
+/* Varlink methods for login, logout and session queries. */
 #include <errno.h>
 #include <json-c/json.h>
 
@@ -13,7 +13,10 @@
 #include "login-options.h"
 #include "methods.h"
 
-/* A session that was named and is not there ends the call: then @list is freed, and false. */
+/*
+ * If a session was specified and @list is empty, free @list, finish the call with an error and
+ * return false.
+ */
 static bool has_session(struct call *call, int64_t session, struct json_object *list)
 {
 	struct fault fault = { 0 };
@@ -92,7 +95,10 @@ static void on_login(struct call *call)
 		call_fault(call, "target", target, &fault);
 }
 
-/* Which sessions a call means; false: refused, the call has ended. */
+/*
+ * Read the parameters that select sessions. Returns false if they are invalid, after finishing the
+ * call.
+ */
 static bool read_which(struct call *call, struct manager_which *which)
 {
 	int64_t session = -1;

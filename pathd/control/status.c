@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The daemon itself: status, version, reload. */
+/* Varlink methods for the daemon itself: status, version and reload. */
 #include <errno.h>
 #include <inttypes.h>
 #include <json-c/json.h>
@@ -18,7 +18,7 @@
 #include "methods.h"
 #include "server.h"
 
-#define PROBLEMS_MAX 32 /* then the lists tell more */
+#define PROBLEMS_MAX 32 /* the list methods report the rest */
 #define LOSS_TEXT_SIZE (ISCSI_ADDRESS_TEXT_SIZE + 80)
 
 static struct json_object *counts_json(struct call *call, const struct manager_status *status,
@@ -49,7 +49,7 @@ static bool has_room(const struct json_object *problems)
 	return json_object_array_length(problems) < PROBLEMS_MAX;
 }
 
-/* Returns it, for what some have beside. */
+/* Append a problem and return it, so that the caller can add more members. */
 __attribute__((format(printf, 5, 6))) static struct json_object *
 add_problem(struct json_object *problems, int code, const char *hint, const char *what,
 	    const char *format, ...)
@@ -82,7 +82,9 @@ static void put_cause(struct json_object *problem, const struct fault *fault)
 		put_text(problem, "cause", cause_row(fault)->name);
 }
 
-/* Since when is said by who prints it. */
+/*
+ * Describe the lost sessions. The time is sent separately, as since_us, for the client to format.
+ */
 static void tell_loss(const struct manager_loss *loss, char *out, size_t size)
 {
 	const char *what = loss->refused ? "refuses the login" : "does not answer";
@@ -124,7 +126,7 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 			    reason, view->disowned_count, view->path_count);
 }
 
-/* Mostly somebody uses the unit without the map. */
+/* Report a map that could not be created, usually because the LUN is in use outside the map. */
 static void add_refused(struct json_object *problems, const struct manager_map_view *view)
 {
 	char what[PLANE_NAME_MAX + 8];
@@ -151,7 +153,7 @@ static void add_removed(struct json_object *problems, const struct manager_map_v
 		    what, "removed by command: nobody can use it");
 }
 
-/* Whatever its paths are like. */
+/* Report a map that a persistent reservation makes unusable, regardless of its path states. */
 static void add_kept_out(struct json_object *problems, const struct manager_map_view *view)
 {
 	static const char *const hints[] = {
@@ -170,7 +172,7 @@ static void add_kept_out(struct json_object *problems, const struct manager_map_
 	char what[PLANE_NAME_MAX + 8];
 
 	if (view->reservation == DSM_RESERVATION_STATE_FENCED)
-		return; /* what is said of this node says it for all */
+		return; /* add_fence() reports this once for all maps */
 	snprintf(what, sizeof(what), "map %s", view->name);
 	add_problem(problems, ENOKEY, hints[view->reservation], what, "%s",
 		    *view->obstacle ? view->obstacle : "this node has left it");
@@ -244,7 +246,10 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 		  &view->loss);
 }
 
-/* Where packets vanish it is connecting nearly all the time, and at first without a fault. */
+/*
+ * CONNECTING is included because, if packets are dropped, a session is in that state nearly all the
+ * time, and at first has no error.
+ */
 static bool is_out(const struct manager_session_view *view)
 {
 	return view->state == MANAGER_SESSION_WAITING || view->state == MANAGER_SESSION_FAILED ||
@@ -330,7 +335,9 @@ static void neighbour_problem(void *owner, const char *text)
 		  EVENT_NEIGHBOUR);
 }
 
-/* Comes first: it is why much else is as it is. */
+/*
+ * Report that this node is fenced. This goes first, because it causes many of the other problems.
+ */
 static void add_fence(struct json_object *problems, const struct manager_status *status)
 {
 	char more[40] = "";
@@ -422,7 +429,7 @@ static void tell_options(const struct manager_reply *reply, const char changed[1
 				    &(struct manager_part){ .object = name, .detail = "changed" });
 }
 
-/* The configuration counts; now what it says there should be is brought about. */
+/* The new configuration is in effect. Now apply the portals, logins and maps that it declares. */
 static void on_reloaded(void *waiter, const struct control_reloaded *outcome, const struct fault *fault)
 {
 	struct call *call = waiter;

@@ -11,7 +11,7 @@
 #include "login-options.h"
 #include "methods.h"
 
-/* Consumes @targets. */
+/* Return a new array without the hidden targets. Takes ownership of @targets. */
 static struct json_object *leave_out_hidden(struct json_object *targets)
 {
 	struct json_object *shown = json_object_new_array();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Single units: attached and detached. */
+/* Varlink methods that attach and detach a single LUN. */
 #include <errno.h>
 #include <json-c/json.h>
 
@@ -14,7 +14,10 @@
 
 #define WITHIN_MS 30000
 
-/* @name: the parameter that names the map; it excludes target and lun. False: refused. */
+/*
+ * Read which LUN the call refers to: either the map in the parameter @name, or `target` and `lun`.
+ * Returns false if the parameters are invalid, after finishing the call.
+ */
 static bool read_unit(struct call *call, const char *name, struct manager_unit *out)
 {
 	int64_t lun = -1;
@@ -61,7 +64,7 @@ static void answer_map(struct call *call)
 
 	if (!read_unit(call, "identity", &unit))
 		return;
-	/* Somebody may have detached it in the meantime. */
+	/* Another client may have detached the LUN in the meantime. */
 	map = manager_unit_map(call_manager(call), &unit, &fault);
 	if (map)
 		call_reply_map(call, map);
@@ -86,7 +89,10 @@ static void on_attach(struct call *call)
 		call_fault(call, "unit", name_of(&unit), &fault);
 }
 
-/* What was done already, what was not flushed, and for no object the key that is left. */
+/*
+ * Add a detail of the detach to the reply: that the LUN was already detached, what could not be
+ * flushed, or (for a part without an object) the reservation key that remains registered.
+ */
 static void on_part(void *owner, const struct manager_part *part)
 {
 	if (!part->fault)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Parameters against the interface description. */
+/* Validation of JSON parameters against the interface description. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 
 #define FIRST_CAPACITY 4096
 
-/* Not realloc(): what was said may hold a secret, and would stay where it was. */
+/* Do not use realloc(), which could leave a secret behind in the old buffer. */
 static int grow(struct varlink_input *input)
 {
 	const size_t capacity = input->capacity ? input->capacity * 2 : FIRST_CAPACITY;
@@ -99,8 +99,9 @@ static int wipe_at_end(struct json_object *object, int flags, struct json_object
 }
 
 /*
- * The parser has the last texts in its buffer, and after an error what it had read until then.
- * json-c publishes these members, and has no other way to them.
+ * Wipe the tokener before freeing it. Its buffer holds the last strings, and after an error its
+ * stack holds the partly parsed objects. json-c exposes these members and has no accessors for
+ * them.
  */
 static void tokener_freep(struct json_tokener **tokener)
 {
@@ -125,14 +126,17 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 	struct json_object *object;
 	enum json_tokener_error error;
 
-	/* Its buffer has room for every text from the start: one that grows leaves copies behind. */
+	/*
+	 * Size the tokener's buffer for the whole message, because growing it would leave unwiped
+	 * copies.
+	 */
 	if (!tokener || printbuf_memset(tokener->pb, 0, 0, (int)length + 1) < 0) {
 		fault_set(fault, -ENOMEM, "no memory for a message");
 		return NULL;
 	}
 	printbuf_reset(tokener->pb);
 	json_tokener_set_flags(tokener, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
-	/* With the NUL, so that a number or literal at the end is complete. */
+	/* Include the NUL, so that a trailing number or literal is terminated. */
 	object = json_tokener_parse_ex(tokener, text, (int)length + 1);
 	error = json_tokener_get_error(tokener);
 	if (error != json_tokener_success) {
@@ -153,7 +157,7 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 	return object;
 }
 
-/* Interface part and method part, each of legal characters; a dot in the interface. */
+/* Check for INTERFACE.Method, with only valid characters and at least one dot in INTERFACE. */
 static bool method_name_ok(const char *method, size_t *interface_length)
 {
 	const char *dot = strrchr(method, '.');

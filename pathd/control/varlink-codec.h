@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The Varlink protocol's bytes: messages are JSON objects, each ended by one NUL. Nothing here
- * reads a descriptor; the fuzzer feeds it directly.
+ * Varlink message framing and parsing. A message is a JSON object terminated by a NUL. This module
+ * does no I/O, so the fuzzer can feed it directly.
  * Source: https://varlink.org/Method-Call (call and reply objects, more, oneway, continues).
  */
 #pragma once
@@ -13,46 +13,50 @@
 
 struct json_object;
 
-#define VARLINK_MESSAGE_MAX 65536 /* bytes of one call, with its NUL; our limit */
-#define VARLINK_DEPTH_MAX 16      /* nesting of a call's JSON; our limit */
+#define VARLINK_MESSAGE_MAX 65536 /* our limit: bytes per call, including the NUL */
+#define VARLINK_DEPTH_MAX 16      /* our limit: JSON nesting depth of a call */
 
-/** Bytes received and not yet taken as messages. Zeroed by the caller before the first use. */
+/** Receive buffer. The caller zeroes it before the first use. */
 struct varlink_input {
 	char *bytes;
 	size_t capacity;
-	size_t length;  /* bytes valid */
-	size_t start;   /* of the first message not yet taken */
-	size_t scanned; /* no NUL in start .. scanned */
+	size_t length;  /* valid bytes */
+	size_t start;   /* offset of the first unconsumed message */
+	size_t scanned; /* there is no NUL between start and this offset */
 };
 
 /**
- * varlink_input_space - where the next bytes go.
- * @space: how many fit; at least 1
+ * varlink_input_space - return the buffer to receive the next bytes into.
+ * @space: receives its size, which is at least 1
  *
- * Moves what is left to the front, which invalidates messages taken before. Returns NULL with
- * -ENOMEM, or with -EMSGSIZE when a message grows beyond VARLINK_MESSAGE_MAX, in @fault.
+ * This moves the unconsumed bytes to the front, which invalidates previously returned messages.
+ *
+ * Returns NULL on failure, with -ENOMEM or -EMSGSIZE (message exceeds VARLINK_MESSAGE_MAX) in
+ * @fault.
  */
 char *varlink_input_space(struct varlink_input *input, size_t *space, struct fault *fault);
 
-/** varlink_input_added - @count bytes were written to varlink_input_space(). */
+/** varlink_input_added - report that @count bytes were written to varlink_input_space(). */
 void varlink_input_added(struct varlink_input *input, size_t count);
 
 /**
- * varlink_input_next - take the next whole message.
+ * varlink_input_next - consume the next complete message.
  *
- * Returns false when there is none. *message points into the input until the next
- * varlink_input_space() and is NUL-terminated; *length is without the NUL.
+ * *message is NUL-terminated and valid until the next varlink_input_space(). *length excludes the
+ * NUL.
+ *
+ * Returns false if there is no complete message.
  */
 bool varlink_input_next(struct varlink_input *input, const char **message, size_t *length);
 
-/** varlink_input_free - give the memory back, with nothing in it. */
+/** varlink_input_free - wipe and free the buffer. */
 void varlink_input_free(struct varlink_input *input);
 
-/** A call as it came. */
+/** A parsed call. */
 struct varlink_call {
-	struct json_object *message;    /* owns what the others point at */
-	const char *method;             /* whole name: org.pathd.ListMaps */
-	size_t interface_length;        /* of the part before the last dot */
+	struct json_object *message;    /* owns the memory that the other fields point to */
+	const char *method;             /* full name, such as org.pathd.ListMaps */
+	size_t interface_length;        /* length of the part before the last dot */
 	struct json_object *parameters; /* an object, or NULL: none */
 	bool more;
 	bool oneway;
@@ -60,33 +64,35 @@ struct varlink_call {
 };
 
 /**
- * varlink_call_parse - read one message.
- * @out: untouched on failure; ended with varlink_call_free()
+ * varlink_call_parse - parse one message.
+ * @out: unchanged on failure; free it with varlink_call_free()
  *
- * Returns 0, -ENOMEM, or -EBADMSG with the reason in @fault: not JSON, not an object, a member
- * missing or of the wrong type, a method name without an interface. Any text of a call may be a
- * secret: no copy of one stays behind, however the call ends; @message is the caller's.
+ * Any string in a call may be a secret, so every copy is wiped when it is freed, also after an
+ * error. The caller must wipe @message.
+ *
+ * Returns 0, -ENOMEM, or -EBADMSG with the reason in @fault: invalid JSON, not an object, a missing
+ * member, a member of the wrong type, or a method name without an interface.
  */
 int varlink_call_parse(const char *message, size_t length, struct varlink_call *out,
 		       struct fault *fault);
 
-/** varlink_call_free - drop the JSON. */
+/** varlink_call_free - release the call's JSON. */
 void varlink_call_free(struct varlink_call *call);
 
-/** varlink_call_name - the method's name without its interface. */
+/** varlink_call_name - return the method name without its interface. */
 const char *varlink_call_name(const struct varlink_call *call);
 
-/** varlink_call_interface_is - is the method one of @interface? */
+/** varlink_call_interface_is - return true if the method belongs to @interface. */
 bool varlink_call_interface_is(const struct varlink_call *call, const char *interface);
 
 /**
- * varlink_reply_format - a reply as bytes for the socket.
- * @parameters: consumed; NULL means none
- * @error: qualified error name, or NULL for a good answer
- * @continues: more answers to this call follow
- * @length: with the final NUL
+ * varlink_reply_format - serialize a reply.
+ * @parameters: ownership is taken; NULL means no parameters
+ * @error: the qualified error name, or NULL for success
+ * @continues: more replies to this call follow
+ * @length: receives the length, including the final NUL
  *
- * Returns malloc()ed memory, or NULL when there is none.
+ * Returns memory from malloc(), or NULL if out of memory.
  */
 char *varlink_reply_format(struct json_object *parameters, const char *error, bool continues,
 			   size_t *length);

@@ -18,7 +18,7 @@ struct definition {
 
 struct idl {
 	const char *name;
-	char **words; /* names, owned */
+	char **words; /* all identifiers; owned */
 	size_t word_count;
 	struct definition *definitions;
 	size_t definition_count;
@@ -46,7 +46,10 @@ static int no_memory(struct parser *parser)
 	return fault_set(parser->fault, -ENOMEM, "no memory for the interface");
 }
 
-/* Room for one more element of the array that @place points at; NULL leaves it as it was. */
+/*
+ * Append a zeroed element to the array that @place points to, and return it. Returns NULL, with the
+ * array unchanged, if out of memory.
+ */
 static void *grow(void *place, size_t *count, size_t size)
 {
 	char *bytes;
@@ -96,7 +99,7 @@ static bool word_character(char c, bool dotted)
 	       c == '_' || (dotted && (c == '.' || c == '-'));
 }
 
-/* A word, kept in the idl; NULL when there is none (or no memory). */
+/* Read an identifier and store it in the idl. Returns NULL if there is none or if out of memory. */
 static const char *read_word(struct parser *parser, bool dotted)
 {
 	size_t length = 0;
@@ -117,7 +120,7 @@ static const char *read_word(struct parser *parser, bool dotted)
 
 static int read_type(struct parser *parser, struct idl_type *type, unsigned int depth);
 
-/* "(a: T, b: U)" or "(a, b)". */
+/* Parse a struct, "(a: T, b: U)", or an enum, "(a, b)". */
 static int read_fields(struct parser *parser, struct idl_type *type, unsigned int depth)
 {
 	if (depth > TYPE_DEPTH_MAX)
@@ -285,7 +288,7 @@ static int resolve(struct parser *parser, struct idl_type *type, unsigned int de
 	return 0;
 }
 
-/* How deep a type nests; more than TYPE_DEPTH_MAX: it contains itself, or as good as. */
+/* Return the nesting depth of a type. A depth above TYPE_DEPTH_MAX is treated as recursion. */
 static unsigned int nesting(const struct idl_type *type, unsigned int depth)
 {
 	unsigned int deepest = depth;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A Varlink interface description as data: read once from the text that is also handed to
- * clients, then used to check calls (and, in tests, answers). So the interface file is the only
- * place that says what a method takes.
+ * Parser for Varlink interface descriptions. The daemon parses the same text that it serves to
+ * clients and uses the result to validate calls (tests also validate replies). The interface file
+ * is therefore the only definition of a method's parameters.
  * Source: https://varlink.org/Interface-Definition
  */
 #pragma once
@@ -15,7 +15,7 @@
 struct json_object;
 struct idl;
 
-#define IDL_ALLOWED_MAX 200 /* bytes of a list of allowed values */
+#define IDL_ALLOWED_MAX 200 /* buffer size for a list of allowed values */
 #define IDL_PARAMETER_MAX 96
 
 enum idl_kind {
@@ -24,23 +24,23 @@ enum idl_kind {
 	IDL_FLOAT,
 	IDL_STRING,
 	IDL_OBJECT, /* any JSON object */
-	IDL_STRUCT, /* fields */
-	IDL_ENUM,   /* fields, of which only the names count */
-	IDL_NAMED,  /* a type of the interface */
+	IDL_STRUCT, /* see fields */
+	IDL_ENUM,   /* see fields; only their names are used */
+	IDL_NAMED,  /* a type defined in the interface */
 };
 
 struct idl_field;
 
 struct idl_type {
 	enum idl_kind kind;
-	bool optional;          /* ?T: may be absent or null */
-	bool array;             /* []T; of the elements kind, fields and named tell */
+	bool optional;          /* ?T: may be missing or null */
+	bool array;             /* []T; kind, fields and named describe the elements */
 	bool map;               /* [string]T */
 	bool optional_elements; /* []?T */
 	struct idl_field *fields;
 	size_t field_count;
 	const char *name;             /* of a named type */
-	const struct idl_type *named; /* resolved */
+	const struct idl_type *named; /* the definition that name refers to */
 };
 
 struct idl_field {
@@ -48,12 +48,12 @@ struct idl_field {
 	struct idl_type type;
 };
 
-/** A method: what goes in and what comes out, both structs. */
+/** A method. Its input and output parameters are both structs. */
 struct idl_method {
 	const char *name;
 	struct idl_type in;
 	struct idl_type out;
-	bool marked_read; /* the comment before it has the word [read] */
+	bool marked_read; /* its comment contains the tag [read] */
 };
 
 /** An error and its parameters. */
@@ -63,41 +63,44 @@ struct idl_error {
 };
 
 /**
- * idl_parse - read an interface description.
- * @out: ended with idl_free(); untouched on failure
+ * idl_parse - parse an interface description.
+ * @out: free it with idl_free(); unchanged on failure
  *
- * Returns 0, -ENOMEM, or -EINVAL in @fault with the line. Types may be used before they are
- * defined, but not contain themselves.
+ * A type may be used before its definition, but must not be recursive.
+ *
+ * Returns 0, -ENOMEM, or -EINVAL with the line number in @fault.
  */
 int idl_parse(const char *text, struct idl **out, struct fault *fault);
 
-/** idl_free - NULL is allowed. */
+/** idl_free - free a parsed description. NULL is allowed. */
 void idl_free(struct idl *idl);
 
-/** idl_name - the interface's name. */
+/** idl_name - return the name of the interface. */
 const char *idl_name(const struct idl *idl);
 
-/** idl_method_find - NULL when there is none. */
+/** idl_method_find - look up a method by name. Returns NULL if there is none. */
 const struct idl_method *idl_method_find(const struct idl *idl, const char *name);
 
-/** idl_method_at - the @index'th method, or NULL past the last. */
+/** idl_method_at - return the method at @index, or NULL past the last. */
 const struct idl_method *idl_method_at(const struct idl *idl, size_t index);
 
-/** idl_error_find - NULL when there is none. */
+/** idl_error_find - look up an error by name. Returns NULL if there is none. */
 const struct idl_error *idl_error_find(const struct idl *idl, const char *name);
 
-/** What a check found wrong. */
+/** The reason why idl_check() failed. */
 struct idl_complaint {
-	char parameter[IDL_PARAMETER_MAX]; /* as in paths[2].weight */
-	char allowed[IDL_ALLOWED_MAX]; /* values allowed, separated by ", "; "" when not listed */
+	char parameter[IDL_PARAMETER_MAX]; /* such as paths[2].weight */
+	char allowed[IDL_ALLOWED_MAX]; /* valid values, separated by ", "; may be "" */
 	char reason[160];
 };
 
 /**
- * idl_check - does @object (NULL: no parameters) fit @type, a struct?
+ * idl_check - validate @object against the struct @type. A NULL @object means no parameters.
  *
- * Refuses unknown and missing members, wrong types, values outside an enumeration, numbers
- * beyond 64 bits and strings that hold a NUL. Returns 0, or -EINVAL and *complaint.
+ * It rejects unknown and missing members, wrong types, invalid enum values, numbers that exceed 64
+ * bits and strings that contain a NUL.
+ *
+ * Returns 0, or -EINVAL with the details in @complaint.
  */
 int idl_check(const struct idl_type *type, struct json_object *object,
 	      struct idl_complaint *complaint);
