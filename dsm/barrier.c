@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which ordered command a unit carries out for us: what dsm-barrier.h promises. */
+/* Write drain with an ORDERED command; see dsm-barrier.h. */
 #include "pathd/dsm-barrier.h"
 
 #include <errno.h>
@@ -8,13 +8,13 @@
 #include "pathd/dsm-quirks.h"
 #include "probe-judge.h"
 
-#define COMMANDS_MAX 64        /* our limit */
-#define READY_TIMEOUT_MS 30000 /* our limit: "busy" and "becoming ready" are waited out so long */
+#define COMMANDS_MAX 64        /* pathd's limit */
+#define READY_TIMEOUT_MS 30000 /* pathd's limit on retrying BUSY and "becoming ready" */
 #define TRANSITION_POLL_MS 2000
-#define UNHEARD_MS 1000        /* our limit */
+#define UNHEARD_MS 1000        /* delay before retrying an undelivered command */
 #define BLOCK_BYTES_USUAL 512
 
-/* The first two prepare it; each of the others may prove it. */
+/* The first two steps prepare. Any one of the remaining steps confirms the drain. */
 enum { DRAIN, IDENTIFY, READ_16, READ_10, SYNCHRONIZE, STEPS };
 
 static const char *const step_names[STEPS] = {
@@ -74,8 +74,8 @@ static int go_to(struct dsm_barrier *barrier, uint8_t step, struct fault *fault)
 }
 
 /*
- * Where an ordered command can wait for ever, a plain one has to do: LIO lets us in only when the old
- * session's commands have ended.
+ * If an ORDERED command can hang on this target, a SIMPLE one must do. That is safe on LIO, which
+ * accepts a login only after the old session's commands have finished.
  */
 static void identify(struct dsm_barrier *barrier, const struct dsm_probe_event *event)
 {
@@ -86,8 +86,8 @@ static void identify(struct dsm_barrier *barrier, const struct dsm_probe_event *
 }
 
 /*
- * tgt (1.0.85) crashes when several ordered commands have waited, and one whose connection is gone
- * meets a unit attention in its turn. So simple commands take these before.
+ * tgt 1.0.85 crashes if several ORDERED commands were queued and one of them, whose connection has
+ * closed, encounters a unit attention. So SIMPLE commands clear the unit attentions first.
  */
 static int prepare(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		   struct fault *fault)
@@ -97,7 +97,7 @@ static int prepare(struct dsm_barrier *barrier, const struct dsm_probe_event *ev
 	return go_to(barrier, barrier->step + 1, fault);
 }
 
-/* It had its turn, and the disk could not read: what is older has ended all the same. */
+/* MEDIUM ERROR means that the read was executed, so all older commands have finished. */
 static bool carried_out(const struct dsm_outcome *outcome)
 {
 	return outcome->transport == DSM_TRANSPORT_DELIVERED &&
@@ -106,15 +106,15 @@ static bool carried_out(const struct dsm_outcome *outcome)
 }
 
 /*
- * A command that did not reach the unit, as a target may reject any, says nothing of older writes. Where the
- * connection has ended, whoever asks gives up by himself.
+ * A command that did not reach the LUN, for example because the target rejected the PDU, implies
+ * nothing about older writes. If the connection has closed, the caller cancels the drain itself.
  */
 static bool unheard(const struct dsm_outcome *outcome)
 {
 	return outcome->transport != DSM_TRANSPORT_DELIVERED;
 }
 
-/* The other controller takes over: what this one had is not over, and soon somebody can tell. */
+/* During a controller failover, old writes may still be running. Retry when it has finished. */
 static bool in_transition(const struct dsm_barrier *barrier, const struct probe_judgement *judgement,
 			  uint64_t now_ms)
 {
@@ -148,7 +148,7 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 		return probe_fault(&judgement, &event->outcome, step_names[barrier->step], fault);
 	if (prepares)
 		return prepare(barrier, event, fault);
-	/* An old unit may know the short READ only; who may not read may be let flush. */
+	/* An old LUN may support only READ (10). If reads are denied, a flush may be allowed. */
 	return go_to(barrier,
 		     judgement.answer == PROBE_ANSWER_REFUSED ? barrier->step + 1 : SYNCHRONIZE, fault);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Command descriptor blocks, one builder each. Source: SPC-4 and SBC-3, the named commands. */
+/* CDB builders. Source: SPC-4 and SBC-3, the clause of each command. */
 #include <errno.h>
 
 #include "base/bytes.h"
@@ -179,7 +179,7 @@ size_t scsi_unmap_list_encode(uint8_t *out, size_t size, const struct scsi_unmap
 	return length;
 }
 
-/* SAM-5, "Extended flat space addressing": three bytes behind the method. */
+/* SAM-5, "Extended flat space addressing": the number is in the three bytes after this one. */
 #define EXTENDED_FLAT 0xd2
 
 int scsi_lun_number(uint64_t lun, uint32_t *number)
@@ -190,15 +190,15 @@ int scsi_lun_number(uint64_t lun, uint32_t *number)
 		*number = (uint32_t)(lun >> 32) & 0xffffff;
 		return 0;
 	}
-	/* Only the first of four levels. SAM-5, "Single level LUN structure". */
+	/* Only single-level LUNs are supported. SAM-5, "Single level LUN structure". */
 	if (lun & 0x0000ffffffffffffULL)
 		return -EINVAL;
 	switch (first >> 14) {
-	case 0: /* peripheral device addressing; LIO has numbers above 255 there, where a bus would be */
+	case 0: /* peripheral device addressing; LIO uses the bus field for LUNs above 255 */
 	case 1: /* flat space addressing */
 		*number = first & SCSI_LUN_NUMBER_MAX;
 		return 0;
-	default: /* logical unit addressing, well-known units */
+	default: /* logical unit addressing, well-known LUNs */
 		return -EINVAL;
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How often what a rule says is done: bounded by count, by time in a row, and by the deadline. */
+/* Retry limits for the rules: by count, by duration, and by the command's deadline. */
 #include <assert.h>
 
 #include "base/array.h"
@@ -27,7 +27,7 @@ static uint32_t delay_of(const struct dsm_rule *rule, const struct dsm_choices *
 								   : rule->delay_ms;
 }
 
-/* Every repetition but a path loss goes through here. */
+/* Every retry except one after a path failure is counted here. */
 static struct dsm_step repeat(const struct dsm_rule *rule, enum dsm_step_kind kind,
 			      struct dsm_attempts *attempts, const struct dsm_choices *choices,
 			      uint32_t delay_ms)
@@ -49,7 +49,7 @@ static struct dsm_step same(const struct dsm_rule *rule, struct dsm_attempts *at
 	return repeat(rule, DSM_STEP_SAME, attempts, choices, delay_ms);
 }
 
-/* @limit moves; once all others were tried, "another path" is one tried before: not at once. */
+/* Retry on another path, at most @limit times. Add a delay once every other path has been tried. */
 static struct dsm_step other(const struct dsm_rule *rule, struct dsm_attempts *attempts,
 			     const struct dsm_choices *choices, unsigned int limit,
 			     uint32_t delay_ms)
@@ -62,7 +62,7 @@ static struct dsm_step other(const struct dsm_rule *rule, struct dsm_attempts *a
 	return repeat(rule, DSM_STEP_OTHER, attempts, choices, delay_ms);
 }
 
-/* Once on every other path, and at least once more where there is none. */
+/* Allow one retry per other path, or one in total if there is no other path. */
 static unsigned int moves(const struct dsm_rule *rule, const struct dsm_choices *choices)
 {
 	const unsigned int most = rule->retries ? rule->retries : DSM_OTHER_MAX;
@@ -75,7 +75,7 @@ static unsigned int moves(const struct dsm_rule *rule, const struct dsm_choices 
 static struct dsm_step fail_path(const struct dsm_rule *rule, struct dsm_attempts *attempts,
 				 const struct dsm_choices *choices, unsigned int limit)
 {
-	/* A command that no path answers in time: each try takes its whole timeout. */
+	/* If a command times out on every path, each attempt takes a full timeout. */
 	const bool late = rule->transport == DSM_TRANSPORT_TIMEOUT && choices->has_deadline &&
 			  choices->now_ms > choices->deadline_ms;
 
@@ -85,7 +85,7 @@ static struct dsm_step fail_path(const struct dsm_rule *rule, struct dsm_attempt
 	return (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH, .at_ms = choices->now_ms };
 }
 
-/* The rule's own repetitions are used up. */
+/* Apply the fallback action once the retries of the rule are exhausted. */
 static struct dsm_step then(const struct dsm_rule *rule, struct dsm_attempts *attempts,
 			    const struct dsm_choices *choices)
 {
@@ -129,8 +129,9 @@ static struct dsm_step busy(const struct dsm_rule *rule, struct dsm_attempts *at
 }
 
 /*
- * Not counted: only the transition time bounds it. Other groups first, then wait for a change.
- * A check wants to know the state, and does not wait for another one.
+ * The ALUA transition time bounds these retries, not the rule's count. Try the other paths first,
+ * then wait for a state change. A path check does not wait, because its purpose is to get the
+ * current state.
  */
 static struct dsm_step refresh(const struct dsm_rule *rule, enum dsm_command_class command,
 			       struct dsm_attempts *attempts, const struct dsm_choices *choices)
@@ -148,7 +149,7 @@ static struct dsm_step refresh(const struct dsm_rule *rule, enum dsm_command_cla
 		      choices, rule->delay_ms);
 }
 
-/* A conflict after a check is news: a key may have been taken, or come, since. */
+/* A repeated conflict needs another check: a key may have been preempted or registered since. */
 static bool may_hold(const struct dsm_attempts *attempts, const struct dsm_choices *choices)
 {
 	return choices->can_check_resv && attempts->holds < DSM_HOLDS_MAX &&
@@ -179,7 +180,8 @@ struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class c
 {
 	assert(rule->commands & command);
 	meet(rule, attempts, choices->now_ms);
-	switch ((enum dsm_action)rule->action) { /* no default: see style */
+	/* no default, so that a new action causes a warning */
+	switch ((enum dsm_action)rule->action) {
 	case DSM_ACTION_OK:
 		return (struct dsm_step){ .kind = DSM_STEP_DONE };
 	case DSM_ACTION_RETRY_SAME:
@@ -190,7 +192,7 @@ struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class c
 		return fail_path(rule, attempts, choices,
 				 rule->retries ? rule->retries : DSM_LOSSES_MAX);
 	case DSM_ACTION_LUN_GONE:
-	case DSM_ACTION_START_UNIT: /* the probe starts units, never I/O */
+	case DSM_ACTION_START_UNIT: /* only the probe starts a stopped LUN */
 		return fail_path(rule, attempts, choices, DSM_LOSSES_MAX);
 	case DSM_ACTION_PG_REFRESH:
 		return refresh(rule, command, attempts, choices);

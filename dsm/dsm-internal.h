@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Between the files of dsm/ only. */
+/* Declarations private to dsm/. */
 #pragma once
 
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-/** Position of a rule in the table; the catch-all is behind its end. */
+/** Return the index of @rule in the table. The catch-all rule follows the last entry. */
 uint8_t dsm_rule_index(const struct dsm_rule *rule);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which units pathd takes, and which map a path belongs to. */
+/* Claim rules, and the assignment of paths to maps. */
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -90,7 +90,9 @@ enum dsm_join dsm_group_join_elsewhere(const struct dsm_unit *map, const struct 
 
 	if (dsm_identity_worldwide_equal(&map->identity, &candidate->identity))
 		return dsm_group_join(map, candidate, false, fault);
-	/* One that is known worldwide shows it everywhere: a serial number in common is chance. */
+	/*
+	 * A LUN reports its globally unique ID on every path, so equal serial numbers are chance.
+	 */
 	if (map->identity.worldwide || candidate->identity.worldwide)
 		return DSM_JOIN_OTHER;
 	return dsm_group_join(map, candidate, true, &unused) == DSM_JOIN_MEMBER ? DSM_JOIN_LOOKALIKE

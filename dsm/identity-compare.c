@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One unit or two? Every kind of designator that both have must agree. */
+/* Comparison of device identifiers. Every designator type that both LUNs report must match. */
 #include <string.h>
 
 #include "identity.h"
@@ -41,7 +41,7 @@ struct tally {
 	bool differ;
 };
 
-/* Each designator of @a against those of its kind in @b: one must be equal. */
+/* Each designator of @a must equal one of the same type in @b, if @b has that type. */
 static void compare_one_way(const struct dsm_identity *a, const struct dsm_identity *b,
 			    struct tally *tally)
 {
@@ -77,7 +77,7 @@ static enum verdict_of_serials compare_serials(const struct dsm_identity *a,
 	return strcmp(a->serial, b->serial) == 0 ? SERIALS_EQUAL : SERIALS_DIFFER;
 }
 
-/* No designator proves anything; the serial numbers have their say. */
+/* No strong designator matches, so the weak designators and serial numbers decide. */
 static enum dsm_identity_match compare_weak(const struct tally *tally,
 					    enum verdict_of_serials serials, bool allow_weak,
 					    enum dsm_identity_reason *reason)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who a unit is. Source: SPC-4, "Device Identification VPD page"; see dsm-identity.h. */
+/* Device identifier decoding. Source: SPC-4, "Device Identification VPD page". */
 #include <errno.h>
 #include <string.h>
 
@@ -56,7 +56,7 @@ static bool is_well_formed(uint8_t type, const uint8_t *bytes, size_t length)
 	case DSM_DESIGNATOR_T10:
 	case DSM_DESIGNATOR_VENDOR:
 		return true;
-	default: /* port, port group and LU group ids do not name a unit */
+	default: /* port, port group and LU group IDs do not identify a LUN */
 		return false;
 	}
 }
@@ -70,7 +70,7 @@ static bool all_of(const uint8_t *bytes, size_t length, uint8_t value)
 	return true;
 }
 
-/* Factory-fresh values that many units share. */
+/* Detect unconfigured default values, which many LUNs share. */
 static bool is_blank(uint8_t type, const uint8_t *bytes, size_t length)
 {
 	if (type == DSM_DESIGNATOR_NAA) {
@@ -79,7 +79,7 @@ static bool is_blank(uint8_t type, const uint8_t *bytes, size_t length)
 		return (low == 0x00 && all_of(bytes + 1, length - 1, 0x00)) ||
 		       (low == 0x0f && all_of(bytes + 1, length - 1, 0xff));
 	}
-	if (type == DSM_DESIGNATOR_UUID) { /* its kind and a reserved byte come first */
+	if (type == DSM_DESIGNATOR_UUID) { /* skip the UUID type and a reserved byte */
 		bytes += 2;
 		length -= 2;
 	}
@@ -95,7 +95,7 @@ bool dsm_designator_strong(const struct dsm_identity *identity,
 	switch (designator->type) {
 	case DSM_DESIGNATOR_NAA:
 		return dsm_designator_naa(identity, designator) != NAA_LOCAL;
-	case DSM_DESIGNATOR_T10: /* 8 bytes of vendor, then what tells units apart */
+	case DSM_DESIGNATOR_T10: /* 8 bytes of vendor ID, then the unique part */
 		return designator->length > 8 &&
 		       !is_blank(DSM_DESIGNATOR_T10, bytes + 8, designator->length - 8U);
 	case DSM_DESIGNATOR_VENDOR:
@@ -105,12 +105,12 @@ bool dsm_designator_strong(const struct dsm_identity *identity,
 	}
 }
 
-/* ---- unique in the world ---- */
+/* ---- global uniqueness ---- */
 
 #define DIGITS_MAX 32
 #define COMPANY_DIGITS 6
 
-/* Hexadecimal, as in "naa.6001405…"; returns how many, 0 if there is anything else. */
+/* Parse hexadecimal digits, as in "naa.6001405…". Returns their number, or 0 if invalid. */
 static size_t read_digits(const uint8_t *text, size_t length, uint8_t digits[DIGITS_MAX])
 {
 	size_t count;
@@ -134,7 +134,9 @@ static size_t split_digits(const uint8_t *bytes, size_t length, uint8_t digits[D
 	return 2 * length;
 }
 
-/* The company's id is IEEE's, the rest is the company's. Whoever did not set up one has blanks. */
+/*
+ * The IEEE assigns the OUI and the vendor the rest. Unconfigured targets leave one of them blank.
+ */
 static bool is_registered(const uint8_t *digits, size_t count, size_t company, size_t first)
 {
 	const size_t behind = company + COMPANY_DIGITS;
@@ -153,7 +155,7 @@ static bool is_registered_naa(const uint8_t *digits, size_t count)
 	return is_registered(digits, count, digits[0] == NAA_EXTENDED ? 4 : 1, 1);
 }
 
-/* One of 16 bytes begins with 8 of the company's own. */
+/* In a 16-byte EUI, the OUI follows 8 vendor-assigned bytes. */
 static bool is_registered_eui(const uint8_t *digits, size_t count)
 {
 	return is_registered(digits, count, count == 32 ? 16 : 0, 0);
@@ -180,12 +182,12 @@ bool dsm_designator_worldwide(const struct dsm_identity *identity,
 			digits, read_digits(bytes + 4, designator->length - 4U, digits));
 	case DSM_DESIGNATOR_UUID:
 		return true;
-	default: /* T10: vendors number units by host; MD5 is made of vendor and serial number */
+	default: /* T10 IDs are often numbered per host; MD5 hashes vendor and serial number */
 		return false;
 	}
 }
 
-/* ---- what the pages say ---- */
+/* ---- page decoding ---- */
 
 static void add(struct dsm_identity *identity, const uint8_t *header)
 {
@@ -229,7 +231,7 @@ static void decode_page(const uint8_t *page, size_t length, struct dsm_identity 
 	}
 	if ((size_t)get_be16(page + 2) + 4 > length)
 		identity->incomplete = true;
-	/* Before SPC-3 there were no headers: byte 6 was data. Such units have page 80h. */
+	/* Before SPC-3 there were no designator headers, and byte 6 was data. Use page 80h then. */
 	if (end > 6 && page[6] != 0) {
 		identity->incomplete = true;
 		return;
@@ -256,7 +258,7 @@ static void decode_serial(const uint8_t *page, size_t length, struct dsm_identit
 		identity->serial[0] = '\0';
 }
 
-/* The best that the identity has decides; ->weakness may be BLANK from before. */
+/* The strongest identifier decides. add() may already have set ->weakness to BLANK. */
 static enum dsm_identity_weakness weigh(const struct dsm_identity *identity)
 {
 	bool local = false;

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The parts of identity; between the files of dsm/ only. */
+/* Designator helpers, private to dsm/. */
 #pragma once
 
 #include "pathd/dsm-identity.h"
 
 const uint8_t *dsm_designator_bytes(const struct dsm_identity *identity,
 				    const struct dsm_designator *designator);
-/** First four bits of an NAA designator. */
+/** Return the NAA field: the first four bits of an NAA designator. */
 uint8_t dsm_designator_naa(const struct dsm_identity *identity,
 			   const struct dsm_designator *designator);
-/** Does it tell apart the units of one storage? */
+/** Whether the designator is unique among the LUNs of one array. */
 bool dsm_designator_strong(const struct dsm_identity *identity,
 			   const struct dsm_designator *designator);
-/** And those of all storages in the world? */
+/** Whether the designator is globally unique. */
 bool dsm_designator_worldwide(const struct dsm_identity *identity,
 			      const struct dsm_designator *designator);
-/** Fill ->wwid and ->worldwide from designators and serial. */
+/** Set ->wwid and ->worldwide from the designators and the serial number. */
 void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const char *product);

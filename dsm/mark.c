@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Is it the same unit? What dsm-mark.h promises. */
+/* LUN verification with a temporary probe key; see dsm-mark.h. */
 #include "pathd/dsm-mark.h"
 
 #include <errno.h>
@@ -8,25 +8,25 @@
 #include "pathd/reservation-key.h"
 #include "probe-judge.h"
 
-#define PATIENCE_MS 10000       /* our limit: "busy" and "becoming ready" are waited out so long */
+#define PATIENCE_MS 10000       /* pathd's limit on retrying BUSY and "becoming ready" */
 #define READ_TIMEOUT_MS 5000
-#define CHANGE_TIMEOUT_MS 20000 /* as the reservation machine's default */
-#define LOOKS_MAX 5             /* our guess: so often until controllers have told each other */
+#define CHANGE_TIMEOUT_MS 20000 /* the reservation state machine's default */
+#define LOOKS_MAX 5             /* estimate: reads until the controllers have synchronized */
 #define LOOK_PAUSE_MS 200
 #define REMOVALS_MAX 3
 
 enum {
-	LOOK,       /* known path: who has keys there? */
-	LOOK_FRESH, /* and who through the new one? */
-	OWN,        /* known path: is this node's key on its port? */
-	NAMES,      /* new path: does it show that, too? */
+	LOOK,       /* READ KEYS on the known path */
+	LOOK_FRESH, /* READ KEYS on the new path */
+	OWN,        /* known path: is this node's key registered on its port? */
+	NAMES,      /* new path: does it report the same registration? */
 	REGISTER,
-	REPLACE,    /* the nexus still has a mark of before */
-	CONFIRM,    /* was it registered? The answer did not say */
-	SWEEP,      /* a mark of before, of a session that is gone */
-	SEEK,       /* known path: is the mark there? */
+	REPLACE,    /* replace a stale probe key on this nexus */
+	CONFIRM,    /* check whether an inconclusive REGISTER worked */
+	SWEEP,      /* preempt a stale probe key of an old session */
+	SEEK,       /* known path: is the probe key visible? */
 	REMOVE,
-	CHECK,      /* is it gone? */
+	CHECK,      /* check that the probe key is gone */
 };
 
 static const char reading[] = "PERSISTENT RESERVE IN";
@@ -49,7 +49,7 @@ static void fill_read(struct dsm_mark *mark, uint32_t path_id, enum scsi_pr_in a
 	command->timeout_ms = READ_TIMEOUT_MS;
 }
 
-/* A type must be valid where there is a choice; it matters for what holds a reservation only. */
+/* PREEMPT needs a valid type, although the type matters only if a holder is preempted. */
 static void fill_change(struct dsm_mark *mark, enum scsi_pr_out action, uint64_t key,
 			uint64_t service_key)
 {
@@ -109,11 +109,11 @@ static int go_to(struct dsm_mark *mark, uint8_t step)
 
 /* ---- keys ---- */
 
-/** What READ KEYS shows. */
+/** Summary of READ KEYS. */
 struct keys {
-	bool own;    /* this node's */
-	bool others; /* or there are more than can be read */
-	bool marked; /* the mark is there */
+	bool own;    /* this node's key is registered */
+	bool others; /* other keys exist, or the list is truncated */
+	bool marked; /* the probe key is registered */
 };
 
 static bool is_ghost(const struct dsm_mark *mark, uint64_t key)
@@ -124,7 +124,7 @@ static bool is_ghost(const struct dsm_mark *mark, uint64_t key)
 	return false;
 }
 
-/* False: there are too many. */
+/* Remember a stale probe key. Returns false if there are too many. */
 static bool keep_ghost(struct dsm_mark *mark, uint64_t key)
 {
 	if (is_ghost(mark, key))
@@ -162,7 +162,7 @@ static int read_keys(struct dsm_mark *mark, const struct dsm_probe_event *event,
 	return 0;
 }
 
-/* One that no mark of before has: else that would be seen. */
+/* Avoid stale probe keys, which would be mistaken for the new one. */
 static uint64_t choose_key(const struct dsm_mark *mark)
 {
 	uint8_t number = 0;
@@ -172,7 +172,7 @@ static uint64_t choose_key(const struct dsm_mark *mark)
 	return reservation_mark(mark->config.host, number);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static int on_look(struct dsm_mark *mark, const struct keys *keys, struct fault *fault)
 {
@@ -186,7 +186,7 @@ static int on_look(struct dsm_mark *mark, const struct keys *keys, struct fault 
 	return go_to(mark, REGISTER);
 }
 
-/* Was it asked whose the keys are? */
+/* Whether the current command is READ FULL STATUS. */
 static bool asks_names(const struct dsm_mark *mark)
 {
 	return mark->step == OWN || mark->step == NAMES;
@@ -216,7 +216,7 @@ static int on_names(struct dsm_mark *mark, const struct dsm_probe_event *event, 
 			: fault_set(fault, -EAGAIN, "the map's path has no reservation key yet");
 }
 
-/* Those of before go while our own lets us take them away. */
+/* Preempt stale probe keys now, because PREEMPT requires a registration. */
 static int sweep(struct dsm_mark *mark, uint8_t next)
 {
 	mark->ghost = next;
@@ -234,7 +234,7 @@ static int on_sought(struct dsm_mark *mark, const struct keys *keys, uint64_t no
 	return go_to(mark, REMOVE);
 }
 
-/* The mark is gone. */
+/* Return the result once the probe key has been removed. */
 static int end(const struct dsm_mark *mark, struct fault *fault)
 {
 	if (mark->found.code == 0)
@@ -265,7 +265,7 @@ static int on_keys(struct dsm_mark *mark, const struct dsm_probe_event *event, s
 	}
 }
 
-/* Whatever else was answered may have been carried out all the same. */
+/* A command that failed may have been executed anyway, so check by reading the keys. */
 static int on_change(struct dsm_mark *mark, enum probe_answer answer, struct fault *fault)
 {
 	switch (mark->step) {
@@ -279,7 +279,7 @@ static int on_change(struct dsm_mark *mark, enum probe_answer answer, struct fau
 					   : CONFIRM);
 	case SWEEP:
 		return sweep(mark, mark->ghost + 1);
-	default: /* a conflict: somebody has cleared all keys */
+	default: /* REMOVE; a conflict means that all keys were already cleared */
 		return answer == PROBE_ANSWER_GOOD || answer == PROBE_ANSWER_CONFLICT
 			       ? end(mark, fault)
 			       : go_to(mark, CHECK);

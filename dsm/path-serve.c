@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Into which state a path goes, and which timers that starts and ends. */
+/* Path state transitions, and the timers that they start and stop. */
 #include "path-internal.h"
 
 void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
@@ -54,7 +54,6 @@ static void admit(struct dsm_path *path, uint64_t now_ms)
 		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 }
 
-/* The unit is known on this nexus and answers: where does its port group put the path? */
 void path_settle(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->not_owner) {
@@ -124,7 +123,7 @@ void path_await_unit(struct dsm_path *path, const struct dsm_path_event *event)
 		path_timer_set(path, PATH_TIMER_VERIFY, at_ms);
 }
 
-/* The end of a nexus is told by NEXUS_DOWN, for all its paths at once. */
+/* NEXUS_DOWN reports a lost nexus for all its paths together, so these results are ignored. */
 static bool is_about_nexus(const struct dsm_rule *rule)
 {
 	switch ((enum dsm_transport)rule->transport) {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The timers of a path, and its memory of failures. */
+/* Path timers, and the failure history that detects flapping. */
 #include <string.h>
 
 #include "base/array.h"
 
 #include "path-internal.h"
 
-#define VERIFY_SLACK 32 /* of its period: a second of the default's thirty */
+#define VERIFY_SLACK 32 /* the slack is 1/32 of the period: about 1 s for 30 s */
 
 static uint64_t *place_of(struct dsm_path *path, enum path_timer timer)
 {
@@ -82,7 +82,7 @@ void dsm_path_retime(struct dsm_path *path, uint64_t now_ms)
 		set_no_later(path, PATH_TIMER_RETRY, now_ms + config->retry_max_ms);
 	if (works && config->verify)
 		set_no_later(path, PATH_TIMER_VERIFY, now_ms + config->verify_period_ms);
-	else if (!path->suspect && !path->not_owner) /* these wait for a check to be used again */
+	else if (!path->suspect && !path->not_owner) /* such paths need a check to recover */
 		path_timer_clear(path, PATH_TIMER_VERIFY);
 	path_timer_arm(path);
 }

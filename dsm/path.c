@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The life of a path. One function per event changes state; what follows from the change for the
- * published table (admit, update, withdraw) and for the log is worked out in dsm_path_handle().
+ * The path state machine. One function per event changes the state. dsm_path_handle() then derives
+ * the changes to the published table (add, update, remove) and decides whether to log.
  */
 #include <assert.h>
 #include <errno.h>
@@ -9,7 +9,7 @@
 
 #include "path-internal.h"
 
-#define PROBE_PAUSE_MS 1000 /* our limit: background bring-ups asked for by hints */
+#define PROBE_PAUSE_MS 1000 /* minimum interval between background probes */
 
 const struct dsm_path_config dsm_path_defaults = {
 	.verify_period_ms = 5000,
@@ -64,7 +64,7 @@ static uint32_t ask_probe(struct dsm_path *path, uint64_t now_ms)
 	return DSM_PATH_DO_PROBE;
 }
 
-/* A hint that does not gate the path: soon, not in a storm. */
+/* Probe in the background while I/O continues, rate-limited to avoid a storm of probes. */
 static uint32_t hint_probe(struct dsm_path *path, uint64_t now_ms)
 {
 	if (!path->probe_out && now_ms - path->probed_ms < PROBE_PAUSE_MS) {
@@ -98,7 +98,9 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	path->check_out = false;
 	path->suspect = false;
 	path->retry_ms = path->config->retry_first_ms;
-	/* One that is out of use is asked, too: it may have lost writes, and only it can tell of them. */
+	/*
+	 * Probe an admin-failed path too: it may have unacknowledged writes that only it can drain.
+	 */
 	if (!path->admin_failed)
 		path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_CONNECTED, event->now_ms);
 	return ask_probe(path, event->now_ms);
@@ -118,7 +120,7 @@ static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
 	return 0;
 }
 
-/* A standby port that would not tell the size does not make us forget it. */
+/* Store the probe result. Preserve the known size if a standby port did not report one. */
 static void take_unit(struct dsm_path *path, const struct dsm_unit *unit)
 {
 	const struct dsm_geometry known = path->unit.geometry;
@@ -167,7 +169,7 @@ static uint32_t on_probe_failed(struct dsm_path *path, const struct dsm_path_eve
 	return gone && path->logged_reason != path->reason ? DSM_PATH_DO_SCAN : 0;
 }
 
-/* What the unit says of its port group in sense data; where there is ALUA, RTPG says it better. */
+/* Apply a port group state from sense data. With ALUA, use RTPG instead, which is more reliable. */
 static uint32_t on_group_news(struct dsm_path *path, uint32_t events, uint64_t now_ms)
 {
 	if (path->has_unit && path->unit.port.alua)
@@ -237,7 +239,7 @@ static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 	return suspect ? DSM_PATH_DO_UPDATE : 0;
 }
 
-/* It answers, but its port group takes no I/O. With ALUA, RTPG has the word on what that means. */
+/* The LUN responds, but the port group accepts no I/O. With ALUA, RTPG determines the state. */
 static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rule, uint64_t now_ms)
 {
 	if (path->unit.port.alua && path->state != DSM_PATH_VERIFYING)
@@ -249,7 +251,7 @@ static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rul
 	return path->unit.port.alua ? DSM_PATH_DO_PG_REFRESH : 0;
 }
 
-/* The plane may have taken it out, and only a good check lets it in: do not leave it at this one. */
+/* The data plane may have disabled the path, and only a good check reinstates it: check again. */
 static void check_suspect_again(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->suspect && dsm_path_in_service(path))
@@ -272,7 +274,7 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 		path_yield(path, event->now_ms);
 		return on_flags(path, rule->events, event->now_ms);
 	}
-	if (rule->events & DSM_EVENT_ATTENTION) /* told once; the unit is there */
+	if (rule->events & DSM_EVENT_ATTENTION) /* reported only once; the LUN is reachable */
 		return on_good_check(path, event->now_ms) |
 		       on_flags(path, rule->events, event->now_ms);
 	if (rule->action == DSM_ACTION_PG_REFRESH) {
@@ -281,7 +283,7 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 		check_suspect_again(path, event->now_ms);
 		return todo;
 	}
-	if (rule->action == DSM_ACTION_BUSY) { /* there, but that is all we know */
+	if (rule->action == DSM_ACTION_BUSY) { /* the LUN exists, but may not be ready */
 		check_suspect_again(path, event->now_ms);
 		if (path->state == DSM_PATH_VERIFYING) {
 			path_enter(path, DSM_PATH_FAILED, path->reason, event->now_ms);
@@ -309,7 +311,7 @@ static uint32_t on_alua(struct dsm_path *path, const struct dsm_path_event *even
 	path->unit.port = *after;
 	if (!path->verified || !path_follows_group(path))
 		return 0;
-	/* It would not tell its size as standby: ask before it carries I/O. */
+	/* The port did not report the size while in standby. Probe before it handles I/O. */
 	if (!path->unit.geometry.capacity_blocks && dsm_alua_state_active(after->state))
 		return gate_for_identity(path, event->now_ms);
 	path_settle(path, event->now_ms);
@@ -325,7 +327,7 @@ static uint32_t on_hint(struct dsm_path *path, const struct dsm_path_event *even
 	return hint_probe(path, event->now_ms);
 }
 
-/* Whoever owned the unit may have gone: is it ours now? */
+/* The owning controller may have failed. Check whether this one owns the LUN now. */
 static uint32_t on_others(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const uint64_t soon_ms = event->now_ms + path->config->transition_poll_ms;
@@ -363,7 +365,7 @@ static uint32_t on_admin_reinstate(struct dsm_path *path, uint64_t now_ms)
 	return ask_probe(path, now_ms);
 }
 
-/* A failed path's time has come: the group's state, the whole bring-up, or a short check. */
+/* Retry a failed path with RTPG, a full probe or a short check. */
 static uint32_t retry(struct dsm_path *path, uint64_t now_ms)
 {
 	const enum dsm_path_reason reason = path->reason;
@@ -406,7 +408,7 @@ static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
 	return todo;
 }
 
-/* Answers of an older nexus, and answers nobody waits for, count for nothing. */
+/* Results from an older nexus, and results that were not requested, are ignored. */
 static bool is_stale(const struct dsm_path *path, const struct dsm_path_event *event)
 {
 	switch (event->kind) {
@@ -470,7 +472,7 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 	return 0;
 }
 
-/* Being probed or checked again for the same trouble is no news. */
+/* Probing or checking again for the same failure is not logged. */
 static bool is_news(const struct dsm_path *path)
 {
 	if (path->state == DSM_PATH_VERIFYING)

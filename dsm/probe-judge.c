@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The verdict table, seen from bring-up. */
+/* Interpretation of the disposition rules (rules.c) for probes, and the command sequencer. */
 #include <errno.h>
 
 #include "probe-judge.h"
 
-/* 2/04/0A..0C and 2/04/12, also as an attention. SPC-4, "Target port asymmetric access states". */
+/*
+ * Map sense 2/04/0A..0C and 2/04/12, or the same codes in a unit attention, to an ALUA state.
+ * SPC-4, "Target port asymmetric access states".
+ */
 static bool ghost_state(const struct scsi_sense *sense, enum dsm_alua_state *state)
 {
 	if (sense->asc != 0x04 ||
@@ -57,7 +60,7 @@ static struct probe_judgement broken(const struct dsm_rule *rule, int error)
 					 .error = error };
 }
 
-/* The command may be tried again, or not. */
+/* Decide whether the command may be retried. */
 static struct probe_judgement judge_retry(const struct dsm_rule *rule,
 					  const struct dsm_probe_event *event,
 					  uint64_t deadline_ms, struct dsm_attempts *attempts)
@@ -135,7 +138,7 @@ int probe_fault(const struct probe_judgement *judgement, const struct dsm_outcom
 	return fault_set(fault, judgement->error, "%s: sense %s", step, sense);
 }
 
-/* ---- one command after the other ---- */
+/* ---- command sequencing ---- */
 
 int series_take(struct dsm_series *series, const struct dsm_probe_event *event)
 {

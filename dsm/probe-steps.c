@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The steps of bring-up: command, use of the answer, what follows. */
+/* The probe steps: each step's command, the handling of its response, and its successor. */
 #include <errno.h>
 #include <string.h>
 
@@ -13,7 +13,7 @@
 #define MODE_6_BYTES 192
 #define MODE_10_BYTES 252
 #define RTPG_BYTES 1024
-#define PORT_GROUPS_MAX 64 /* our limit; LIO and arrays have a handful */
+#define PORT_GROUPS_MAX 64 /* pathd's limit; LIO and arrays have only a few */
 #define CACHING_PAGE 0x08
 #define ALL_PAGES 0x3f
 
@@ -60,7 +60,7 @@ static uint8_t page_of(enum dsm_probe_step step)
 	}
 }
 
-/* The length of the block; @bytes: of the answer. */
+/* Build the CDB and return its length. @bytes receives the data-in length. */
 static unsigned int build(enum dsm_probe_step step, uint8_t *cdb, uint32_t *bytes)
 {
 	switch (step) {
@@ -263,7 +263,7 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	case DSM_PROBE_STEP_RTPG_EXTENDED:
 	case DSM_PROBE_STEP_RTPG:
 		return accept_port_groups(probe, data, length);
-	case DSM_PROBE_STEP_READY: /* what sense data said before is over */
+	case DSM_PROBE_STEP_READY: /* success overrides a state from earlier sense data */
 		probe_set_ghost(probe, DSM_ALUA_OPTIMIZED);
 		break;
 	case DSM_PROBE_STEP_DRAIN:
@@ -274,7 +274,7 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	return PROBE_STEP_TAKEN;
 }
 
-/* Without page 00h the two identity pages are still worth a try. */
+/* If page 00h is unavailable, still try the two identification pages. */
 static uint32_t wanted_pages(const struct dsm_probe *probe)
 {
 	const uint32_t identity = SCSI_VPD_83 | SCSI_VPD_80;
@@ -347,7 +347,10 @@ enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_pro
 
 enum dsm_probe_step probe_step_foreseen(const struct dsm_probe *probe, enum dsm_probe_step step)
 {
-	/* Which pages there are is in the answer; so is the port group, but a unit with TPGS has one. */
+	/*
+	 * The steps after page 00h depend on its content. RTPG depends on page 83h, but is
+	 * predictable, because a LUN with TPGS has a port group.
+	 */
 	if (step == DSM_PROBE_STEP_VPD_00 && probe->step <= step)
 		return DSM_PROBE_STEP_END;
 	if (step == DSM_PROBE_STEP_MODE_SENSE && probe->unit.product.tpgs != 0)
@@ -366,10 +369,10 @@ void probe_finish(struct dsm_probe *probe)
 	struct dsm_unit *unit = &probe->unit;
 	struct dsm_limits *limits = &unit->limits;
 
-	if (!unit->identity.wwid[0]) /* page 80h did not come; what page 83h said still counts */
+	if (!unit->identity.wwid[0]) /* no page 80h: use page 83h alone */
 		dsm_identity_decode(probe->page_83, probe->page_83_length, NULL, 0,
 				    unit->product.vendor, unit->product.product, &unit->identity);
-	/* Before page B2h existed, LBPME and a limit in page B0h meant UNMAP. */
+	/* Before page B2h existed, LBPME and a limit in page B0h implied UNMAP support. */
 	if (!(probe->pages & SCSI_VPD_B2))
 		limits->unmap = limits->provisioned && limits->max_unmap_blocks;
 	limits->unmap = limits->unmap && limits->max_unmap_blocks;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Bring-up of a path: one step after the other. What the steps are is in probe-steps.c. */
+/* Path initialization: runs the steps that probe-steps.c defines. */
 #include <errno.h>
 #include <string.h>
 
@@ -12,11 +12,11 @@ const struct dsm_probe_config dsm_probe_defaults = {
 	.allow_start = false,
 };
 
-/* What was read so far may be another unit's. */
+/* Discard everything read so far, because it may belong to a different LUN. */
 static void forget_unit(struct dsm_probe *probe)
 {
 	memset(&probe->unit, 0, sizeof(probe->unit));
-	probe->unit.limits.write_cache = true; /* until the unit says otherwise */
+	probe->unit.limits.write_cache = true; /* unless MODE SENSE reports otherwise */
 	probe->pages = 0;
 	probe->page_83_length = 0;
 }
@@ -56,14 +56,14 @@ static int try_again(struct dsm_probe *probe, const struct dsm_probe_event *even
 	return series_sleep(&probe->series, at_ms);
 }
 
-/* The unit is alive, but says nothing to this command here and now. */
+/* Whether the probe may continue although the LUN did not execute this command. */
 static bool may_skip(const struct dsm_probe *probe, enum probe_answer answer)
 {
 	if (probe->step == DSM_PROBE_STEP_DRAIN || probe->step == DSM_PROBE_STEP_READY)
 		return answer == PROBE_ANSWER_CONFLICT || answer == PROBE_ANSWER_GHOST;
 	/*
-	 * A standby port need not tell the size. SPC-4, "Standby state". LIO keeps it from nexuses
-	 * without a key while an exclusive access reservation is held.
+	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
+	 * unregistered nexuses while an exclusive access reservation is held.
 	 */
 	if (probe->step == DSM_PROBE_STEP_CAPACITY_16 || probe->step == DSM_PROBE_STEP_CAPACITY_10)
 		return answer == PROBE_ANSWER_GHOST ||
@@ -87,7 +87,10 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 			forget_unit(probe);
 			return go_to(probe, DSM_PROBE_STEP_DRAIN, fault);
 		}
-		/* It may take one command at a time only; an attention says nothing of that. */
+		/*
+		 * The LUN may accept only one command at a time. A unit attention does not imply
+		 * that.
+		 */
 		probe->singly |= event->outcome.sense.key != SCSI_KEY_UNIT_ATTENTION;
 		return try_again(probe, event, judgement.at_ms, fault);
 	case PROBE_ANSWER_BROKEN:

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a device is by its INQUIRY data. */
+/* Names of SCSI device types. */
 #include "base/array.h"
 
 #include "pathd/dsm-unit.h"

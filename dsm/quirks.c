@@ -13,14 +13,14 @@
 
 static const struct dsm_quirks families[] = {
 	/*
-	 * LIO, the target of the Linux kernel. It does not count all commands of an old session as ended.
-	 * Its PREEMPT AND ABORT ends only what came in while the victim was the holder; and any abort, or
-	 * reset, can hang for ever when a crashed victim had not sent all data of a write: then no node logs
-	 * in any more.
+	 * LIO, the Linux kernel's target. It treats some commands of an old session as still
+	 * running, which blocks ORDERED commands. Its PREEMPT AND ABORT aborts only commands that
+	 * arrived while the preempted node was the holder. Any abort or reset can hang indefinitely
+	 * if a crashed node had not sent all the data of a write; no node can log in after that.
 	 */
 	{
 		.vendor = "LIO-ORG",
-		.wwid = "36001405", /* NAA 6 and its company's number */
+		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
 		.no_ordered = true,
 		.checks_late = true,
 		.hides_kept = true,
@@ -31,13 +31,13 @@ static const struct dsm_quirks families[] = {
 		.keeps_sender = true,
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
-	{ .manager = "Universal Xport" }, /* LSI's, sold by Dell, IBM, NetApp, Sun, … */
-	{ .manager = "LUNZ" },            /* EMC's */
-	{ .manager = "VTrak V-LUN" },     /* Promise's */
+	{ .manager = "Universal Xport" }, /* LSI; resold by Dell, IBM, NetApp, Sun, … */
+	{ .manager = "LUNZ" },            /* EMC */
+	{ .manager = "VTrak V-LUN" },     /* Promise */
 	{ .manager = "Vess V-LUN" },
 };
 
-/* What is shorter is filled up: with blanks, or as by LIO before Linux 5.0 with a 0 byte. */
+/* A short vendor ID is padded with spaces, or by LIO before Linux 5.0 with a NUL byte. */
 static bool names_vendor(const struct dsm_identity *identity, const struct dsm_designator *designator,
 			 const char *vendor)
 {

@@ -4,9 +4,9 @@
 
 #include "pathd/dsm-race.h"
 
-/* ---- whose turn it is ---- */
+/* ---- choosing the next LUN ---- */
 
-/* Where this node is fenced already it has lost before it began. */
+/* Wait for all keys to be read: if this node is already fenced on a LUN, it has lost. */
 static bool is_awaited(const struct dsm_race_unit *unit, uint64_t waited_ms)
 {
 	return unit->turn == DSM_RESERVATION_TURN_LOOKS &&
@@ -44,7 +44,7 @@ size_t dsm_race_next(const struct dsm_race_unit *units, size_t count, uint64_t w
 	return next;
 }
 
-/* ---- who wins when units are missing ---- */
+/* ---- deciding the winner if LUNs are missing ---- */
 
 void dsm_race_count(struct dsm_race_result *result, const char *wwid, bool fenced)
 {

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the end of a command teaches. Whoever changed something reads the unit again before the next
- * change; whatever may or may not have been carried out counts as both.
+ * Update the reservation state from the result of a command. After every change, the LUN is read
+ * again before the next one. If a command may or may not have been executed, both cases are allowed
+ * for.
  */
 #include "base/array.h"
 
 #include "reservation-internal.h"
 
-#define SETTLE_MS 100 /* our guess: writes that a medium has with a flush end so soon after it */
-#define WRITE_MS 60000 /* our guess: longer no unit works on a write */
+#define SETTLE_MS 100 /* estimate: writes queued with a flush finish this soon after it */
+#define WRITE_MS 60000 /* estimate: the longest that a LUN works on a write */
 
 static enum reservation_answer illegal_request(const struct scsi_sense *sense)
 {
 	/* INSUFFICIENT REGISTRATION RESOURCES. */
 	if (sense->asc == 0x55)
 		return ANSWER_FULL;
-	/* LOGICAL UNIT NOT SUPPORTED: it is away on this path, which says nothing of the unit. */
+	/* LOGICAL UNIT NOT SUPPORTED applies only to this path, not to the LUN. */
 	return sense->asc == 0x25 ? ANSWER_LATER : ANSWER_UNSUPPORTED;
 }
 
@@ -27,7 +28,7 @@ static enum reservation_answer check_condition(const struct scsi_sense *sense)
 		return ANSWER_ATTENTION;
 	if (sense->key == SCSI_KEY_ILLEGAL_REQUEST)
 		return illegal_request(sense);
-	/* LIO: communication failure (08h) also after a registration that it made. */
+	/* LIO can report a communication failure (08h) for a registration that it has made. */
 	if (sense->key == SCSI_KEY_NOT_READY && sense->asc != 0x08)
 		return ANSWER_LATER;
 	return ANSWER_UNKNOWN;
@@ -67,7 +68,7 @@ static enum reservation_answer read_outcome(const struct dsm_outcome *outcome)
 	}
 }
 
-/* ---- the keys of one nexus ---- */
+/* ---- registration of one nexus ---- */
 
 static void on_registered(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
 			  enum reservation_step step)
@@ -77,17 +78,17 @@ static void on_registered(struct dsm_reservation *unit, struct dsm_reservation_n
 		nexus->late = false;
 	}
 	if (step == STEP_REGISTER_SAME || step == STEP_REGISTER_OLD || step == STEP_RETURN) {
-		unit->calm++; /* the generation counts it, and there are no more keys */
+		unit->calm++; /* PRGENERATION increased without a new registration */
 		unit->undisturbed++;
 	}
 	unit->made += step == STEP_REGISTER || step == STEP_RETURN;
 	unit->missed |= step == STEP_REGISTER && nexus->shown;
-	nexus->shown |= step == STEP_REGISTER; /* else it may be another port's */
+	nexus->shown |= step == STEP_REGISTER; /* otherwise it may be another port's key */
 	if (step == STEP_REGISTER_OLD || step == STEP_RETURN)
-		unit->facts.reservation_fresh = false; /* the holder's new key holds it now */
-	if (step == STEP_REGISTER_SAME) /* it was made before, by a command whose answer was lost */
+		unit->facts.reservation_fresh = false; /* the holder's key may have changed */
+	if (step == STEP_REGISTER_SAME) /* an earlier REGISTER worked, but its response was lost */
 		unit->made = MAX_OF(unit->made, 1U);
-	/* From key to key it is registered all the time. */
+	/* While its key is replaced, the nexus remains registered throughout. */
 	nexus->confirmed = step == STEP_REGISTER_OLD && nexus->old && nexus->confirmed;
 	nexus->registration = DSM_REGISTRATION_YES;
 	nexus->old = false;
@@ -97,7 +98,7 @@ static void on_registered(struct dsm_reservation *unit, struct dsm_reservation_n
 	unit->facts.keys_fresh = false;
 }
 
-/* It has a key, and not the one we named. */
+/* REGISTER got a conflict: the nexus does not have the key that was specified. Try the next. */
 static void on_other_key(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
 			 enum reservation_step step)
 {
@@ -116,7 +117,7 @@ static void on_other_key(struct dsm_reservation *unit, struct dsm_reservation_ne
 static void register_refused(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus)
 {
 	if (unit->config->aptpl && unit->support.aptpl)
-		unit->support.aptpl = false; /* then without */
+		unit->support.aptpl = false; /* retry without APTPL */
 	else
 		reservation_rest(unit, nexus, "the unit refuses registrations");
 }
@@ -146,7 +147,7 @@ static void on_register(struct dsm_reservation *unit, struct dsm_reservation_nex
 	case ANSWER_UNKNOWN:
 		if (reservation_makes_key(step)) {
 			nexus->recent = 1;
-			/* A login in the lost session's place has ended it, and what it had. */
+			/* Session reinstatement has terminated the commands of the old session. */
 			nexus->late = nexus->path.nexus == 0 ||
 				      nexus->path.nexus == unit->step_nexus;
 		}
@@ -180,7 +181,9 @@ static void on_unregister(struct dsm_reservation *unit, struct dsm_reservation_n
 		nexus->carried--;
 	if (answer == ANSWER_CONFLICT) {
 		nexus->recent = 0;
-		/* A unit that keeps registrations by the port's name has none of before either. */
+		/*
+		 * A LUN that tracks registrations by port name has none from earlier logins either.
+		 */
 		if (unit->support.status == SUPPORT_YES) {
 			nexus->carried = 0;
 			nexus->late = false;
@@ -195,7 +198,8 @@ static void on_vacate(struct dsm_reservation *unit, struct dsm_reservation_nexus
 		      enum reservation_answer answer)
 {
 	on_unregister(unit, nexus, answer);
-	if (unit->record.intent != DSM_RESERVATION_OUT) /* who leaves looks for an heir, and nothing else */
+	/* a leaving node only polls for a new holder */
+	if (unit->record.intent != DSM_RESERVATION_OUT)
 		unit->facts.reservation_fresh = false;
 	if (answer == ANSWER_GOOD)
 		reservation_on_vacated(unit, nexus);
@@ -207,9 +211,11 @@ static void on_witness(struct dsm_reservation *unit, struct dsm_reservation_nexu
 	if (answer == ANSWER_CONFLICT && nexus->confirmed) {
 		reservation_fenced(unit);
 	} else if (answer == ANSWER_CONFLICT) {
-		nexus->registration = DSM_REGISTRATION_NO; /* the unit forgets with a session */
+		/* the LUN drops keys with their session */
+		nexus->registration = DSM_REGISTRATION_NO;
 	} else if (answer == ANSWER_GOOD && unit->doubted) {
-		reservation_count_asked(unit); /* it says nothing of what was heard since */
+		/* inconclusive: the state changed after it was sent */
+		reservation_count_asked(unit);
 	} else if (answer == ANSWER_GOOD) {
 		nexus->registration = DSM_REGISTRATION_YES;
 		reservation_settle_recents(unit);
@@ -221,7 +227,7 @@ static void on_witness(struct dsm_reservation *unit, struct dsm_reservation_nexu
 	}
 }
 
-/* Was it the victim's key that a PREEMPT did not find, or ours? */
+/* A PREEMPT got a conflict. This result shows whether the peer key or our key was missing. */
 static void on_proof(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
 		     enum reservation_answer answer)
 {
@@ -240,15 +246,18 @@ static void on_proof(struct dsm_reservation *unit, struct dsm_reservation_nexus 
 	reservation_doubt(unit);
 }
 
-/* ---- the unit ---- */
+/* ---- commands that affect the whole LUN ---- */
 
-/* Who preempts its own key is the only one that has it afterwards. */
+/* After a nexus preempts its own key, it is the only nexus with that key. */
 static void on_moved(struct dsm_reservation *unit, struct dsm_reservation_nexus *through,
 		     enum reservation_answer answer)
 {
 	const struct dsm_reservation_nexus kept = *through;
 
-	/* Else the holder would leave with the reservation: it is moved again, if need be. */
+	/*
+	 * Allow another attempt. Otherwise the reservation would be released when the holder
+	 * leaves.
+	 */
 	unit->swept &= answer == ANSWER_GOOD || answer == ANSWER_CONFLICT ||
 		       answer == ANSWER_UNSUPPORTED;
 	if (answer == ANSWER_LATER || answer == ANSWER_ATTENTION)
@@ -265,7 +274,7 @@ static void on_moved(struct dsm_reservation *unit, struct dsm_reservation_nexus 
 	}
 }
 
-/* Our own keys may all have gone with it: whoever is told to stay meanwhile must not miss them. */
+/* The sweep may have removed all our registrations. A later JOIN must not take that for a fence. */
 static void on_swept(struct dsm_reservation *unit, enum reservation_answer answer)
 {
 	unit->made = 0;
@@ -275,13 +284,16 @@ static void on_swept(struct dsm_reservation *unit, enum reservation_answer answe
 	reservation_settle_recents(unit);
 }
 
-/* With keys that others took away: they may not have ended what was written with them. */
+/* Whether writes may still be running that were sent with keys that another node removed. */
 static bool may_be_writing(const struct dsm_reservation *unit)
 {
 	return unit->robbed_ms != 0 && unit->now_ms < unit->robbed_ms + WRITE_MS;
 }
 
-/* A conflict says that nobody has the victim's key: also then the unit knows the command. */
+/*
+ * A conflict means that the peer key is not registered, and also shows that the command is
+ * supported.
+ */
 static void on_preempt(struct dsm_reservation *unit, enum reservation_step step,
 		       enum reservation_answer answer)
 {
@@ -290,9 +302,12 @@ static void on_preempt(struct dsm_reservation *unit, enum reservation_step step,
 	errand->met |= answer == ANSWER_GOOD;
 	errand->absent = answer == ANSWER_GOOD;
 	errand->refused_on = answer == ANSWER_CONFLICT ? unit->step_nexus : 0;
-	if (answer == ANSWER_GOOD) /* its keys went with this, and that counts as one change */
+	if (answer == ANSWER_GOOD) /* one generation increment removed all those registrations */
 		unit->undisturbed += 1 + unit->facts.victim;
-	/* What it sent after an earlier one goes on; and what it sent with keys that others took. */
+	/*
+	 * Only a successful PREEMPT AND ABORT terminates the peer's commands. It supersedes an
+	 * earlier one, and does not cover commands sent with keys that another node removed.
+	 */
 	if (answer == ANSWER_GOOD || answer == ANSWER_UNKNOWN) {
 		errand->ended = step == STEP_PREEMPT_AND_ABORT && answer == ANSWER_GOOD &&
 				!may_be_writing(unit);
@@ -317,17 +332,18 @@ static void on_reserve(struct dsm_reservation *unit, struct dsm_reservation_nexu
 	unit->reserve_refused = true;
 }
 
-/* The victim's commands: by a reset, or as a flush shows. */
+/* Handle the result of the reset or flush that terminates the peer's commands. */
 static void on_ended(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
 		     enum reservation_step step, enum reservation_answer answer)
 {
 	unit->errand.ended = answer == ANSWER_GOOD;
 	unit->errand.ending = step == STEP_FLUSH ? DSM_RESERVATION_ENDING_FLUSH
 						 : DSM_RESERVATION_ENDING_RESET;
-	unit->errand.absent &= !unit->facts.cut; /* it may have come back, and nobody sees it */
+	/* the peer may have registered again, unseen in a truncated list */
+	unit->errand.absent &= !unit->facts.cut;
 	if (answer != ANSWER_GOOD) {
 		unit->errand.failed_ends++;
-		reservation_pause_reading(unit, nexus); /* another path may do it */
+		reservation_pause_reading(unit, nexus); /* another path may succeed */
 		return;
 	}
 	unit->robbed_ms = 0;
@@ -385,7 +401,7 @@ static bool tells_of_preempt(const struct dsm_outcome *outcome)
 	       (sense->ascq == 0x03 || sense->ascq == 0x05);
 }
 
-/* A key that was given on all ports of the target is changed on all of them only (ALL_TG_PT). */
+/* A key that was registered with ALL_TG_PT can only be changed with ALL_TG_PT. */
 static bool is_for_all_ports(struct dsm_reservation_nexus *nexus, enum reservation_step step,
 			     enum reservation_answer answer)
 {
@@ -405,22 +421,25 @@ void reservation_on_answer(struct dsm_reservation *unit, const struct dsm_reserv
 	unit->step = STEP_NONE;
 	if (heard)
 		unit->heard_ms = unit->now_ms;
-	if (heard || !reservation_compares(step)) /* a head that hangs is not the unit */
+	/* one hung controller does not imply a hung LUN */
+	if (heard || !reservation_compares(step))
 		unit->silent = !heard;
 	if (nexus)
 		nexus->mute = !heard;
 	if (tells_of_preempt(&event->outcome))
 		reservation_alarm(unit);
-	if (!nexus) { /* the path has ended meanwhile */
+	if (!nexus) { /* the path was removed meanwhile */
 		reservation_doubt(unit);
 		return;
 	}
-	/* What was said on a nexus that is no more holds for the unit, not for the new nexus. */
+	/*
+	 * A response from an earlier nexus implies nothing about the registration of the new one.
+	 */
 	if (nexus->path.nexus != unit->step_nexus && answer != ANSWER_LATER &&
 	    step >= STEP_REGISTER && step <= STEP_WITNESS)
 		answer = ANSWER_UNKNOWN;
 	if (is_for_all_ports(nexus, step, answer))
-		return; /* the same again, for all of them */
+		return; /* the command is repeated with ALL_TG_PT */
 	if (step == STEP_GROUP_KEYS || step == STEP_GROUP_RESERVATION)
 		reservation_on_group(unit, nexus, step, answer, event);
 	else if (step < STEP_REGISTER)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Was somebody here between two looks at the keys? Whoever registers another path and then finds no
- * more keys than it has just made may have been fenced in between: the old keys are gone, and the
- * new ones would let it in again.
+ * Unconfirmed registrations: detect a fence between two reads of the keys. If this node registers
+ * another path and then finds no more registrations than it has just made, it may have been fenced
+ * in between. The old registrations would be gone, and the new ones would wrongly restore its
+ * access.
  */
 #include <string.h>
 
@@ -11,7 +12,7 @@
 
 #include "reservation-internal.h"
 
-#define UNCOUNTED_MAX 2 /* some units do not count a key that is put over itself */
+#define UNCOUNTED_MAX 2 /* some LUNs do not increment PRGENERATION for a re-registration */
 
 void reservation_settle_recents(struct dsm_reservation *unit)
 {
@@ -32,7 +33,7 @@ void reservation_settle_recents(struct dsm_reservation *unit)
 
 void reservation_settle_answered(struct dsm_reservation *unit)
 {
-	/* Nobody knows whether those of before had an answer. */
+	/* For removed paths and previous daemons, it is unknown whether a REGISTER is pending. */
 	if (unit->recent_gone + unit->inherited == 0 && !reservation_awaits_key(unit))
 		reservation_settle_recents(unit);
 }
@@ -46,7 +47,7 @@ uint32_t reservation_count_recents(const struct dsm_reservation *unit)
 	return recents;
 }
 
-/* Keys that may come at any moment, also after a fence. */
+/* Count the pending REGISTERs, which may be executed at any time, even after a fence. */
 static uint32_t count_late(const struct dsm_reservation *unit)
 {
 	uint32_t late = 0;
@@ -57,7 +58,7 @@ static uint32_t count_late(const struct dsm_reservation *unit)
 	return late;
 }
 
-/* Never 0: ports count from 1. */
+/* Combine ISID and relative port into one ID. It is never 0, because ports start at 1. */
 static uint64_t port_number(const uint8_t isid[6], uint16_t relative_port)
 {
 	uint8_t bytes[8];
@@ -74,7 +75,7 @@ static uint64_t port_of(const struct dsm_reservation_path *path)
 		       : 0;
 }
 
-/* The same as long as it will do: another one is another write to the disk. */
+/* Choose an anchor port other than @except. Prefer the current one, which saves a disk write. */
 static uint64_t find_elder(const struct dsm_reservation *unit, uint64_t but)
 {
 	if (but == 0)
@@ -103,7 +104,10 @@ bool reservation_is_elder(const struct dsm_reservation *unit,
 	       port_number(registration->isid, registration->relative_port) == elder;
 }
 
-/* A daemon that dies before it has looked would take the new key for an old one. */
+/*
+ * Without this record, a daemon that restarts before the next read would take the new key for an
+ * old one.
+ */
 bool reservation_note_doubt(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus)
 {
 	const uint32_t recents = reservation_count_recents(unit);
@@ -211,7 +215,7 @@ void reservation_count_asked(struct dsm_reservation *unit)
 	unit->undisturbed++;
 }
 
-/* No more of our keys are there than we may have made since the last look. */
+/* Whether the unconfirmed and pending registrations could account for all entries of our key. */
 static bool is_few(const struct dsm_reservation *unit)
 {
 	return unit->facts.own + unit->facts.old <=
@@ -219,16 +223,16 @@ static bool is_few(const struct dsm_reservation *unit)
 }
 
 /*
- * A list that is cut may have had no room for ours: then nothing speaks for them but the calm. Where
- * the unit shows whose the keys are, it is asked rather than counted: others can register several keys
- * at once, and a twin has the same.
+ * A truncated list may omit our key; then an unchanged generation offset is the only evidence for
+ * it. If the LUN supports READ FULL STATUS, use that instead of counting, because other nodes can
+ * register several ports with one command, and a node with a duplicate ID has the same key.
  */
 bool reservation_is_doubtful(const struct dsm_reservation *unit)
 {
 	const struct reservation_facts *facts = &unit->facts;
 	const uint32_t recents = reservation_count_recents(unit);
 	const uint32_t uncounted = unit->calm - reservation_calm(unit);
-	/* Where our keys have no room in the list, the reservation tells that the unit has forgotten all. */
+	/* If the list is truncated, a missing reservation shows that the LUN lost all keys. */
 	const bool forgotten = facts->cut && recents > 0 && unit->record.type != SCSI_PR_TYPE_NONE &&
 			       facts->reservation.type == SCSI_PR_TYPE_NONE;
 	const bool disturbed = unit->restarted || unit->alarm || forgotten ||
@@ -241,7 +245,7 @@ bool reservation_is_doubtful(const struct dsm_reservation *unit)
 		       : is_few(unit) && disturbed;
 }
 
-/* True: a path from before is asked, or will be. */
+/* Test a path that was registered earlier. Returns true if the test was sent or must wait. */
 static bool ask_witness(struct dsm_reservation *unit)
 {
 	bool waits = false;
@@ -262,8 +266,8 @@ static bool ask_witness(struct dsm_reservation *unit)
 }
 
 /*
- * Who takes our key takes it from all paths. One that still shows it when another has lost it got it
- * later, perhaps by a command of a daemon before us.
+ * A PREEMPT removes our key from all paths. If one path has it and another has lost it, the first
+ * was registered afterwards, perhaps by a command from a previous daemon.
  */
 bool reservation_ask_unlisted(struct dsm_reservation *unit)
 {
@@ -291,7 +295,8 @@ static bool end_well(struct dsm_reservation *unit)
 bool reservation_resolve_doubt(struct dsm_reservation *unit)
 {
 	struct dsm_reservation_nexus *reader = reservation_reader(unit, false);
-	const bool twin = unit->facts.status_fresh && unit->facts.twin; /* whose keys prove nothing */
+	/* then counting our key is meaningless */
+	const bool twin = unit->facts.status_fresh && unit->facts.twin;
 	bool held;
 
 	if (unit->support.status != SUPPORT_NO && !unit->facts.status_fresh) {
@@ -302,18 +307,23 @@ bool reservation_resolve_doubt(struct dsm_reservation *unit)
 	    (unit->facts.seniors > 0 ||
 	     (!unit->facts.status_complete && !is_few(unit) && !twin)))
 		return end_well(unit);
-	/* Where a key counts for all ports of a node, an older path would say yes for a new one. */
+	/*
+	 * If a key applies to all ports of a node, a new registration makes an old path pass too.
+	 */
 	if (unit->inherited == 0 && !twin &&
 	    (unit->facts.cut || unit->facts.own + unit->facts.old > unit->made) &&
 	    ask_witness(unit))
 		return false;
 	held = unit->facts.cut && !unit->facts.status_fresh && reservation_is_held(unit);
-	/* Which keys are new is not known: the holder's would go, too, and others may rely on it. */
+	/*
+	 * The new registrations are unknown. Removing all would release a reservation that other
+	 * nodes may rely on.
+	 */
 	if (held && unit->inherited > 0 && !unit->alarm)
 		return end_well(unit);
 	if (reservation_unregister_next(unit, true))
 		return false;
-	/* None of the new ones is left: so the holder's is older, and nobody took it. */
+	/* All new registrations are gone, so the holder is older and was not preempted. */
 	if (held)
 		return !reservation_clean_up(unit) && end_well(unit);
 	reservation_fenced(unit);
@@ -325,7 +335,7 @@ void reservation_end_doubt(struct dsm_reservation *unit)
 	for (size_t i = 0; i < unit->nexus_count; i++) {
 		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
 
-		/* It has come, and before anybody fenced us. */
+		/* The pending REGISTER has been executed, and before any fence. */
 		nexus->late &= nexus->registration != DSM_REGISTRATION_YES &&
 			       !(unit->facts.status_fresh && nexus->listed);
 	}

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* To take another node's key away, and what it has in the unit. */
+/* Fencing: preempt another node's key and terminate its outstanding commands. */
 #include <errno.h>
 
 #include "reservation-internal.h"
 
-#define ENDS_MAX 4 /* resets and flushes that fail, each on another path where there is one */
+#define ENDS_MAX 4 /* limit on failed resets or flushes; each tries another path if possible */
 
 /*
- * The victim's key is gone. Are its commands? Yes if we took it, with PREEMPT AND ABORT; a peer that
- * did may have failed before it ended them. Where ->checks_late, what is left is in the medium's own
- * queue, and a flush tells that this moves.
+ * The peer key is gone; make sure that the peer's commands have finished too. They have if this
+ * node removed the key with PREEMPT AND ABORT. If another node removed it, that node may have
+ * failed before terminating them. With ->checks_at_execution, the remaining commands are in the
+ * backing device's queue, and a completed flush shows that this queue is making progress.
  */
 static bool is_out(struct dsm_reservation *unit, struct dsm_reservation_nexus *through)
 {
@@ -59,9 +60,9 @@ static struct dsm_reservation_nexus *find_refused(struct dsm_reservation *unit)
 }
 
 /*
- * That the victim's key is not listed proves nothing: lists are cut, and there are units that hide
- * the keys of nodes that are away. So the unit is asked to take it. It answers with a conflict when
- * there is none, but also when our own key is gone: that one must have been there.
+ * The peer key may exist although it is not listed: lists can be truncated, and some LUNs hide the
+ * keys of disconnected nodes. So send a PREEMPT anyway. It gets a conflict if the peer key does not
+ * exist, but also if our own key is gone, so our key must then be verified.
  */
 static bool is_absent(struct dsm_reservation *unit, struct dsm_reservation_nexus *through)
 {
@@ -88,7 +89,7 @@ static void end_preempt(struct dsm_reservation *unit, const char *victim)
 	const bool certain =
 		errand->order.force || errand->order.verb == DSM_RESERVATION_PREEMPT;
 
-	/* Perhaps it writes with a key that it made before the cluster id changed. */
+	/* The peer may still write with a key from before the cluster ID changed. */
 	if (unit->facts.disguised && !certain)
 		reservation_end(unit, -ENODATA,
 				"%s has no key, but one with its node id has another cluster id: "

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An array has several heads, and each may have keys of its own: then a key that was taken through one
- * still lets its owner write through the other. So whatever was read is compared through each target
- * port group. Keys that others are just making differ for a moment, too.
+ * Compare keys and reservation across target port groups. Each controller of an array may have its
+ * own list of keys, and then a node that was preempted on one controller can still write through
+ * another. The lists also differ briefly while another node is registering.
  */
 #include "base/array.h"
 
 #include "reservation-internal.h"
 
-#define DIFFERENCES_MAX 5 /* our guess: so often heads are read until they have told each other */
+#define DIFFERENCES_MAX 5 /* estimate: rereads until the controllers have synchronized */
 #define DIFFERENCE_PAUSE_MS 200
 
-/** How far what a nexus' group shows was compared since the keys were read. */
+/** Progress of comparing a nexus's port group since the keys were read. */
 enum {
 	GROUP_UNSEEN,
-	GROUP_KEYS, /* the reservation was not */
+	GROUP_KEYS, /* keys compared, reservation not yet */
 	GROUP_SEEN,
-	GROUP_MUTE, /* this nexus does not answer now */
+	GROUP_MUTE, /* this nexus gave no usable response */
 };
 
 uint64_t reservation_mix(uint64_t key)
@@ -78,7 +78,7 @@ bool reservation_group_next(struct dsm_reservation *unit)
 	return false;
 }
 
-/* Read all again, as often as that may help. */
+/* Handle a difference: reread everything, and declare the LUN split if it persists. */
 static void differ(struct dsm_reservation *unit, const struct dsm_reservation_nexus *nexus,
 		   bool own, bool victim)
 {
@@ -140,7 +140,7 @@ void reservation_on_group(struct dsm_reservation *unit, struct dsm_reservation_n
 	if (answer == ANSWER_ATTENTION)
 		reservation_doubt(unit);
 	if (unit->doubted)
-		return; /* all is read again */
+		return; /* everything will be read again */
 	if (answer != ANSWER_GOOD)
 		nexus->group = GROUP_MUTE;
 	else if (step == STEP_GROUP_KEYS)
@@ -149,7 +149,7 @@ void reservation_on_group(struct dsm_reservation *unit, struct dsm_reservation_n
 		compare_reservation(unit, nexus, event);
 }
 
-/* Half a fence, or a head that has forgotten: either way nothing may be written through it. */
+/* The cause is a partial fence or a controller that lost its keys. Writes are unsafe either way. */
 void reservation_drop_unshown(struct dsm_reservation *unit)
 {
 	for (size_t i = 0; i < unit->nexus_count; i++) {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A reservation of type 5 or 6 ends with the key of its one holder. When that node leaves, everybody
- * could write until another one has reserved the unit again: also who was fenced. So the holder puts a
- * key in place of its own that no node has, as node ids begin with 1. Whoever is in and sees that takes
- * it away, which brings the reservation over without a gap. Who is alone does so, too: others may have
- * come since it has read the keys.
+ * Handover of a reservation when its holder leaves. A reservation of type 5 or 6 is released when
+ * its single holder unregisters. Until another node reserves the LUN again, any node could write,
+ * including a fenced one. So the holder replaces its key with the vacant key (node ID 0, which no
+ * node has). A registered node that sees the vacant key preempts it, which transfers the
+ * reservation without a gap. A holder that appears to be the only node does this too, because
+ * another node may have joined since it read the keys.
  */
 #include "base/array.h"
 
@@ -13,7 +14,7 @@
 #include "reservation-internal.h"
 
 #define LOOK_MS 1000U
-#define HANDOVER_MS 15000U /* our limit: nobody who leaves waits for longer */
+#define HANDOVER_MS 15000U /* pathd's limit on how long a leaving node waits */
 
 uint64_t reservation_vacant_key(uint64_t key)
 {
@@ -40,7 +41,7 @@ bool reservation_is_vacant(const struct dsm_reservation *unit)
 	       present->key == reservation_vacant_key(unit->record.key);
 }
 
-/* NULL: it has ended, or rests. */
+/* Return the nexus with this number, or NULL if it is gone or in backoff. */
 static struct dsm_reservation_nexus *find_ready(struct dsm_reservation *unit, uint32_t number)
 {
 	for (size_t i = 0; i < unit->nexus_count; i++)
@@ -50,7 +51,7 @@ static struct dsm_reservation_nexus *find_ready(struct dsm_reservation *unit, ui
 	return NULL;
 }
 
-/* Where the unit does not tell which path has our key, it can be put over itself there. */
+/* If the LUN does not report which path has our key, find out by re-registering it on each. */
 static bool look_for_key(struct dsm_reservation *unit)
 {
 	for (size_t i = 0; i < unit->nexus_count; i++) {
@@ -68,7 +69,7 @@ static bool look_for_key(struct dsm_reservation *unit)
 bool reservation_hand_over(struct dsm_reservation *unit)
 {
 	const struct reservation_facts *facts = &unit->facts;
-	/* Where the list is cut there may be more than one that we do not see. */
+	/* A truncated list may hide further registrations of our key. */
 	const bool several = facts->cut ? !unit->swept : facts->own > 1;
 	struct dsm_reservation_nexus *through = reservation_reader(unit, true);
 
@@ -82,13 +83,13 @@ bool reservation_hand_over(struct dsm_reservation *unit)
 	}
 	if (!through)
 		return look_for_key(unit);
-	/* Which of our paths is the holder? That one, when it is the only one that has the key. */
+	/* The holding path is unknown. Preempt our own key, so that only one path has it. */
 	if (several && !unit->swept) {
 		unit->swept = true;
 		reservation_send(unit, STEP_MOVE, through);
 		return true;
 	}
-	if (several) /* keys that came late: the reservation is where we have brought it */
+	if (several) /* registrations that came later: the holder is the path chosen above */
 		through = find_ready(unit, unit->held_on);
 	if (through)
 		reservation_send(unit, STEP_VACATE, through);
@@ -126,11 +127,12 @@ bool reservation_is_awaiting_heir(struct dsm_reservation *unit)
 
 	if (unit->vacant_on == 0)
 		return false;
-	/* One with our key is another node with our number. */
+	/* Any remaining registration of our key belongs to a node with a duplicate ID. */
 	if (vacant && (unit->facts.peers + unit->facts.own > 0 || unit->facts.cut)) {
 		if (unit->now_ms < unit->vacant_until_ms)
 			return true;
-		unit->vacant_on = 0; /* they are away, and find it when they come back */
+		/* the peers are down, and will find the key when they return */
+		unit->vacant_on = 0;
 		return false;
 	}
 	unit->vacant_on = 0;

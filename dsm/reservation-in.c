@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The node wants its key on every path, and a reservation on the unit. Is it there, and is it ours? */
+/* Intents IN and LOST: keep our key on every path and a reservation on the LUN, and verify both. */
 #include <string.h>
 
 #include "base/array.h"
 
 #include "reservation-internal.h"
 
-/* No key of ours is left. Has somebody fenced us, or has the unit forgotten everybody's? */
+/* Our key is gone. Determine whether this node was fenced or the LUN lost all keys. */
 static bool on_no_key(struct dsm_reservation *unit)
 {
 	struct dsm_reservation_record *record = &unit->record;
 	const bool this_boot = strcmp(record->boot, unit->config->boot) == 0;
 	const bool lost = reservation_has_forgotten(unit);
 
-	if (!lost && !this_boot) { /* while the node was down: nothing of that time is left here */
+	if (!lost && !this_boot) { /* fenced while the node was down: no I/O from then remains */
 		record->intent = DSM_RESERVATION_FENCED;
 		unit->unstored = true;
 		return true;
@@ -29,15 +29,18 @@ static bool on_no_key(struct dsm_reservation *unit)
 	return true;
 }
 
-/* Written down: a key like ours that comes meanwhile is not ours for that. */
+/* LOST is stored, so that a later registration of the same key is not taken for this node's. */
 bool reservation_on_lost(struct dsm_reservation *unit)
 {
 	struct dsm_reservation_record *record = &unit->record;
 	const bool this_boot = strcmp(record->boot, unit->config->boot) == 0;
 	const bool none = unit->facts.own + unit->facts.old == 0 && !unit->facts.cut;
 
-	/* A peer that we fenced could write again until the reservation is back: not without word. Nor
-	 * when others have taken the unit meanwhile, or when it keeps keys: who fenced us may have left. */
+	/*
+	 * Do not rejoin automatically if this node has fenced a peer, which could write until the
+	 * reservation is restored; if another cluster has claimed the LUN; or if APTPL is in use,
+	 * because this node may have been fenced by a node that has since left.
+	 */
 	if (unit->config->rejoin && !(record->fenced_peer && this_boot) && none &&
 	    unit->facts.strange == 0 && !reservation_keeps_keys(unit)) {
 		record->intent = DSM_RESERVATION_IN;
@@ -56,7 +59,7 @@ bool reservation_on_lost(struct dsm_reservation *unit)
 	return reservation_settle(unit);
 }
 
-/* The keys were read after every registration was made: those nexuses may carry I/O. */
+/* Enable I/O on nexuses whose key was read back after registering. True if the record changed. */
 static bool confirm(struct dsm_reservation *unit)
 {
 	struct dsm_reservation_record *record = &unit->record;
@@ -67,7 +70,7 @@ static bool confirm(struct dsm_reservation *unit)
 			!unit->nexuses[i].confirmed && reservation_is_shown(&unit->nexuses[i]);
 	if (!news)
 		return false;
-	/* On disk first: without it a fence could be taken for a first join after a crash. */
+	/* Store this first. Otherwise, after a crash, a fence would look like a first join. */
 	if (!record->confirmed || strcmp(record->boot, unit->config->boot) != 0) {
 		record->confirmed = true;
 		record->fenced_peer = false;
@@ -85,7 +88,7 @@ static bool confirm(struct dsm_reservation *unit)
 	return false;
 }
 
-/* There are more keys with our number than we made. Whose are they? */
+/* Our key has more registrations than this node made. Whether they belong to another node. */
 static bool is_doubled(const struct dsm_reservation *unit)
 {
 	if (unit->support.status != SUPPORT_NO)
@@ -94,14 +97,15 @@ static bool is_doubled(const struct dsm_reservation *unit)
 }
 
 /*
- * Others came when we did: they looked before we had registered, as we did. Who is in stays; who is
- * not yet, or no more as the unit has forgotten all keys, takes its own back. True: a command was
- * sent, or the record has changed: *again says which.
+ * Handle a concurrent join by another cluster or a duplicate node ID: both sides read the keys
+ * before either registered. A node that has already joined stays. A node that has not, or whose
+ * keys the LUN has lost, unregisters. Returns true if a command was sent (*@again is false) or the
+ * record changed (*@again is true).
  */
 static bool step_back(struct dsm_reservation *unit, bool *again)
 {
 	struct dsm_reservation_record *record = &unit->record;
-	/* Others may have come between the look at the keys and the one at whose they are. */
+	/* Another node may have registered between READ KEYS and READ FULL STATUS. */
 	const bool more = unit->facts.status_fresh
 				  ? unit->facts.twin
 				  : unit->facts.own > (unit->support.status == SUPPORT_NO
@@ -123,19 +127,20 @@ static bool step_back(struct dsm_reservation *unit, bool *again)
 	else
 		return false;
 	unit->inherited = record->doubts = unit->facts.own;
-	unit->made = MIN_OF(unit->made, reservation_count_sure(unit)); /* the others may be a twin's */
+	/* the rest may belong to the duplicate node */
+	unit->made = MIN_OF(unit->made, reservation_count_sure(unit));
 	reservation_change_record(unit);
 	*again = true;
 	return true;
 }
 
-/* True: the same. */
+/* Remove the old key after a rekey. Returns like withdraw_on_collision(). */
 static bool end_old_key(struct dsm_reservation *unit, bool *again)
 {
 	*again = false;
 	if (unit->record.old_key == 0)
 		return false;
-	/* One that only rests still writes with the old key. */
+	/* A path in backoff still writes with the old key. */
 	for (size_t i = 0; i < unit->nexus_count; i++)
 		if (unit->nexuses[i].old && unit->nexuses[i].confirmed)
 			return false;
@@ -164,7 +169,7 @@ static bool keep_reservation(struct dsm_reservation *unit, bool *again)
 		reservation_send(unit, STEP_RESERVE, through);
 		return true;
 	}
-	/* The next best type, where it is ours to choose. */
+	/* Fall back to the next best type, unless the type is configured. */
 	if (unit->config->type != SCSI_PR_TYPE_NONE || reservation_type(unit) == unit->record.type)
 		return false;
 	unit->reserve_refused = false;
@@ -212,16 +217,22 @@ static bool on_joined(struct dsm_reservation *unit)
 	return reservation_settle(unit);
 }
 
-/* What we register after that must not let us in. True: as in step_back(). */
+/*
+ * Detect a fence during the join; later registrations must not restore access. Returns like
+ * withdraw_on_collision().
+ */
 static bool is_fenced_joining(struct dsm_reservation *unit, bool *again)
 {
 	const uint32_t present = unit->facts.own + unit->facts.old;
 	const bool had = unit->made > 0 || reservation_count_sure(unit) > 0 ||
 			 reservation_count_shown(unit) > 0;
-	/* An attention may be of the time before we joined: then no key has gone since. */
+	/* The unit attention may predate the join. Then no key has been removed since. */
 	const bool stirred = reservation_calm(unit) != unit->calm;
 	const bool robbed = unit->alarm && stirred;
-	/* It is lost with the paths that had a key, and the unit does not tell which one is left. */
+	/*
+	 * The unit attention may be lost with the registered paths, and the LUN cannot report which
+	 * registrations remain.
+	 */
 	const bool deaf = stirred && unit->support.status == SUPPORT_NO &&
 			  reservation_count_sure(unit) == 0;
 
@@ -241,7 +252,8 @@ static bool is_fenced_joining(struct dsm_reservation *unit, bool *again)
 		*again = true;
 		return true;
 	}
-	if (!unit->alone && !unit->succeeds) /* else there are no more, or some are a twin's */
+	/* otherwise the surplus could only be another host's */
+	if (!unit->alone && !unit->succeeds)
 		unit->made = present;
 	return false;
 }
@@ -274,7 +286,10 @@ bool reservation_on_in(struct dsm_reservation *unit)
 		reservation_settle_answered(unit);
 	if (reservation_keep_calm(unit))
 		return true;
-	/* It has restarted and kept the keys. A fence after that must not look like their loss. */
+	/*
+	 * The target restarted and preserved the keys. Store the new generation, so that a later
+	 * fence is not mistaken for a loss of all keys.
+	 */
 	if (unit->record.confirmed &&
 	    reservation_is_before(facts->generation, unit->record.generation)) {
 		unit->record.generation = facts->generation;

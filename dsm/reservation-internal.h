@@ -1,71 +1,83 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the files of the reservation machine share. */
+/*
+ * Internals of the reservation state machine. Terms used in reservation*.c:
+ *
+ * - our key: this node's reservation key.
+ * - peer key: the key that the running FENCE or PREEMPT request is to remove.
+ * - vacant key: the cluster ID with node ID 0, which a departing holder leaves as a placeholder
+ *   (reservation-handover.c).
+ * - unconfirmed registration: one that this node has made, or may have made, and has not yet seen
+ *   alongside an older one (reservation-doubt.c).
+ * - anchor port: a port of this node that was registered before all unconfirmed registrations.
+ * - generation offset: see reservation_gen_offset().
+ */
 #pragma once
 
 #include "pathd/dsm-reservation.h"
 
-/** The command that is out, or the one to send next. */
+/** The outstanding command, or the next one to send. The code relies on the order of the values. */
 enum reservation_step {
 	STEP_NONE,
-	/* Reading: harmless, through any path. */
+	/* Reads: no side effects, so any path will do. */
 	STEP_CAPABILITIES,
 	STEP_KEYS,
 	STEP_RESERVATION,
-	STEP_STATUS, /* READ FULL STATUS: which nexuses have which key */
-	STEP_GROUP_KEYS, /* the same two, through another target port group */
+	STEP_STATUS, /* READ FULL STATUS: which nexus has which key */
+	STEP_GROUP_KEYS, /* keys and reservation through another target port group */
 	STEP_GROUP_RESERVATION,
-	/* Changing the keys of one nexus. */
-	STEP_REGISTER,       /* from no key */
-	STEP_REGISTER_SAME,  /* from our key to our key: is it there? */
-	STEP_REGISTER_OLD,   /* from ->old_key */
-	STEP_RETURN,         /* from one that no node has, which we left there */
-	STEP_REGISTER_ANY,   /* over whatever it has: unfence only */
+	/* Commands that change the registration of one nexus. */
+	STEP_REGISTER,       /* no key -> our key */
+	STEP_REGISTER_SAME,  /* our key -> our key: tests whether the nexus has it */
+	STEP_REGISTER_OLD,   /* ->old_key -> our key */
+	STEP_RETURN,         /* a leftover vacant or probe key -> our key */
+	STEP_REGISTER_ANY,   /* any key -> our key; only for UNFENCE or a forced JOIN */
 	STEP_UNREGISTER,
-	STEP_VACATE,         /* from our key to one that no node has */
-	STEP_ABANDON,        /* from that one to none */
-	STEP_PROOF,          /* as SAME, to see whether a conflict was about our key */
-	STEP_WITNESS,        /* as SAME, to see whether our registrations were all taken away */
-	/* Changing the unit. */
+	STEP_VACATE,         /* our key -> vacant key */
+	STEP_ABANDON,        /* vacant key -> no key */
+	STEP_PROOF,          /* like SAME: was a PREEMPT conflict caused by our key? */
+	STEP_WITNESS,        /* like SAME: were all our registrations preempted? */
+	/* Commands that change the whole LUN. */
 	STEP_RESERVE,
 	STEP_RELEASE,
-	STEP_MOVE,           /* preempt ourselves: the reservation comes to this path */
-	STEP_INHERIT,        /* preempt the key that no node has: the reservation comes with it */
-	STEP_SWEEP,          /* preempt our own or old key: registrations of lost nexuses go */
+	STEP_MOVE,           /* preempt our key, which moves the reservation to this path */
+	STEP_INHERIT,        /* preempt the vacant key, which acquires the reservation */
+	STEP_SWEEP,          /* preempt our key or old key, to remove stale registrations */
 	STEP_PREEMPT,
 	STEP_PREEMPT_AND_ABORT,
 	STEP_CLEAR,
-	/* Ending what the victim has in the unit. */
+	/* Commands that terminate the fenced node's outstanding I/O. */
 	STEP_RESET,
 	STEP_FLUSH,
 };
 
-/** Through another port group than the one whose keys were read. */
+/** Whether @step reads through another port group, to compare it with the first. */
 static inline bool reservation_compares(enum reservation_step step)
 {
 	return step == STEP_GROUP_KEYS || step == STEP_GROUP_RESERVATION;
 }
 
-/** How a command ended, as far as reservations care. */
+/** The result of a command, reduced to what matters for reservations. */
 enum reservation_answer {
 	ANSWER_GOOD,
 	ANSWER_CONFLICT,
-	ANSWER_UNSUPPORTED, /* the unit read it and has no such thing */
-	ANSWER_FULL,        /* no room for a registration */
-	ANSWER_ATTENTION,   /* not carried out; something has changed */
-	ANSWER_LATER,       /* not carried out: not ready, busy, never sent */
-	ANSWER_UNKNOWN,     /* carried out or not */
+	ANSWER_UNSUPPORTED, /* ILLEGAL REQUEST */
+	ANSWER_FULL,        /* insufficient registration resources */
+	ANSWER_ATTENTION,   /* not executed: unit attention */
+	ANSWER_LATER,       /* not executed: not ready, busy or never sent */
+	ANSWER_UNKNOWN,     /* may have been executed */
 };
 
-/** What a nexus that has no key of ours for sure may have: the order in which it is tried. */
+/** The key that a nexus may have, if it is not known to have our key. They are tried in turn. */
 enum reservation_guess {
 	GUESS_NONE,
 	GUESS_OURS,
 	GUESS_OLD,
 	GUESS_OTHER,
-	GUESS_SPARE, /* and on: the first of reservation_facts.spare, the next */
+	GUESS_SPARE, /* GUESS_SPARE + i stands for reservation_facts.spare[i] */
 };
 
-#define RESERVATION_SPARE_MAX 16 /* our limit: a host leaves a mark only when it dies at a bad moment */
+/* pathd's limit; a host leaves a probe key behind only if it crashes during the check */
+#define RESERVATION_SPARE_MAX 16
 
 enum reservation_support {
 	SUPPORT_UNKNOWN,
@@ -73,126 +85,133 @@ enum reservation_support {
 	SUPPORT_NO,
 };
 
-/** Keys and reservation as last read. fresh: nothing has happened since. */
+/** Keys and reservation as last read. "fresh" means that nothing has invalidated them since. */
 struct reservation_facts {
 	bool keys_fresh, keys_known;
 	uint32_t generation;
 	uint32_t total;
 	uint32_t own;     /* registrations with the record's key */
-	uint32_t old;     /* with its old key */
-	uint32_t victim;  /* with the order's key */
-	bool disguised;   /* one has the victim's node id and another cluster id */
-	uint32_t peers;   /* with other keys of the cluster */
-	uint32_t vacant;  /* with the one that no node has */
-	uint64_t digest;  /* of all keys, in whichever order */
-	uint64_t strange; /* a key that is not of our cluster; 0: none */
-	uint64_t spare[RESERVATION_SPARE_MAX]; /* those that no node has: the vacant one, and marks */
+	uint32_t old;     /* with the record's old key */
+	uint32_t victim;  /* with the peer key */
+	bool disguised;   /* a key has the peer's node ID but another cluster ID */
+	uint32_t peers;   /* with other keys of this cluster */
+	uint32_t vacant;  /* with the vacant key */
+	uint64_t digest;  /* order-independent hash of all keys */
+	uint64_t strange; /* a key from outside this cluster; 0: none */
+	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
 	uint32_t spares;
-	bool cut;         /* there are more than were read */
+	bool cut;         /* the key list was truncated */
 	bool reservation_fresh, reservation_known;
 	struct scsi_pr_reservation reservation;
-	bool status_fresh; /* READ FULL STATUS was read since the keys were */
-	bool status_complete; /* and all had room in it: it takes fewer than READ KEYS */
-	uint32_t seniors;  /* it shows so many of ours that were made before the last look */
-	uint32_t shown;    /* and so many of ours in all, */
-	uint32_t ours;     /* of these under our own names */
-	bool twin;         /* it shows our key under another initiator's name */
+	bool status_fresh; /* READ FULL STATUS was read after READ KEYS */
+	bool status_complete; /* not truncated; it holds fewer entries than READ KEYS */
+	uint32_t seniors;  /* its entries with our key that predate the unconfirmed ones */
+	uint32_t shown;    /* all its entries with our key or old key */
+	uint32_t ours;     /* those of them under this node's initiator names */
+	bool twin;         /* it lists our key under another initiator's name */
 };
 
 struct reservation_unit_support {
-	bool asked; /* REPORT CAPABILITIES was answered, or refused */
+	bool asked; /* REPORT CAPABILITIES has completed or was rejected */
 	uint16_t types;
 	bool aptpl;
 	enum reservation_support status; /* READ FULL STATUS */
 	enum reservation_support abort;  /* PREEMPT AND ABORT */
 };
 
-/** The administrator's order, and how far it is. */
+/** The administrator's request and its progress. */
 struct reservation_errand {
 	bool running;
 	struct dsm_reservation_order order;
 	uint64_t since_ms;
-	unsigned int tries; /* commands that changed the unit */
-	bool begun;         /* the record was prepared for it */
-	bool anew;          /* join as if the unit were seen for the first time */
-	bool read;          /* the keys were read since it began */
-	bool ready;         /* ->order.in_turn: all that can be done before GO was done */
-	bool met;           /* the victim's key was there */
-	bool absent;        /* the unit itself has said that it is not there */
-	uint32_t refused_on; /* nexus number; it has said so if that nexus has our key */
-	bool ended;         /* the commands that the victim had in the unit, */
-	enum dsm_reservation_ending ending; /* in this way */
+	unsigned int tries; /* commands sent that change the LUN */
+	bool begun;         /* the record was updated for it */
+	bool anew;          /* join as if the LUN were new */
+	bool read;          /* the keys were read since it started */
+	bool ready;         /* ->order.await_proceed: now waiting for PROCEED */
+	bool met;           /* the peer key was registered */
+	bool absent;        /* the LUN has confirmed that the peer key is not registered */
+	/* Nexus on which PREEMPT got a conflict. If it has our key, that confirms ->absent. */
+	uint32_t refused_on;
+	bool ended;         /* the peer's outstanding commands have finished */
+	enum dsm_reservation_ending ending; /* how that was ensured */
 	unsigned int failed_ends;
-	uint32_t released;  /* paths that RELEASE went through */
+	uint32_t released;  /* number of paths on which RELEASE succeeded */
 	int result;
 	char text[160];
 };
 
-#define RESERVATION_SEEN_MAX 64 /* our limit: more nodes than share a unit */
+#define RESERVATION_SEEN_MAX 64 /* pathd's limit: more than the nodes that share a LUN */
 
 struct dsm_reservation {
 	const struct dsm_reservation_config *config;
 	struct dsm_reservation_record record;
-	bool unstored; /* ->record differs from the disk */
+	bool unstored; /* ->record must be written to disk */
 	bool storing;
 	enum dsm_reservation_state state;
 	char reason[96];
 	struct reservation_facts facts;
 	struct reservation_unit_support support;
-	bool unsupported;     /* READ KEYS was refused */
-	bool reserve_refused; /* the unit does not have the type */
-	bool any_key;         /* unfence: registrations go over whatever a nexus has */
-	bool any_unit;        /* join by force: strange keys and twins do not matter */
-	bool succeeds;        /* by force: other keys with this node's number are to go */
-	bool counted_again;   /* keys that READ FULL STATUS does not show */
-	bool recognized;      /* the key that was there when we came is ours */
-	bool alone;           /* nobody had our key when we began to join */
-	bool restarted;       /* the generation went back: the unit forgot what it had */
-	bool split;           /* its port groups do not show the same, however often they are read */
-	bool differs;         /* one did since the keys were read */
-	unsigned int differences; /* so often in a row */
-	bool moving;          /* only ->mover carries I/O: our other keys are about to go */
-	uint32_t mover;       /* path id */
-	uint32_t held_on;     /* nexus number to which we have moved the reservation; 0: none */
-	uint32_t vacant_on;   /* nexus number where we have put that key; 0: nowhere */
+	bool unsupported;     /* READ KEYS was rejected */
+	bool reserve_refused; /* the LUN does not support the reservation type */
+	bool any_key;         /* UNFENCE or forced JOIN: replace any key on a nexus */
+	bool any_unit;        /* forced JOIN: ignore foreign keys and duplicate node IDs */
+	bool succeeds;        /* forced JOIN: preempt another host that uses our key */
+	bool counted_again;   /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
+	bool recognized;      /* the key found at startup or reconnect belongs to this node */
+	bool alone;           /* our key was not registered when the join started */
+	bool restarted;       /* PRGENERATION decreased: the target restarted */
+	bool split;           /* the port groups persistently report different state */
+	bool differs;         /* a port group differed since the keys were read */
+	unsigned int differences; /* consecutive reads with a difference */
+	bool moving;          /* only ->mover handles I/O; the other paths will be preempted */
+	uint32_t mover;       /* path ID */
+	uint32_t held_on;     /* nexus that the reservation was moved to; 0: none */
+	uint32_t vacant_on;   /* nexus on which this node left the vacant key; 0: none */
 	uint64_t vacant_until_ms;
-	bool swept;           /* registrations of lost nexuses were preempted once */
-	bool suspect;         /* I/O is held until all is settled again */
-	bool alarm;           /* keys were taken away; ours? No I/O until that is known */
-	bool doubted;         /* facts became old after the present command was sent */
-	bool blocked;         /* as I/O was last told */
+	bool swept;           /* stale registrations were already preempted once */
+	bool suspect;         /* I/O is held until the state has been rechecked */
+	bool alarm;           /* keys were preempted: no I/O until our key is verified */
+	bool doubted;         /* the state was invalidated after the current command was sent */
+	bool blocked;         /* dsm_reservation_blocked() as last reported */
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
-	uint64_t elder;             /* a port as in the record, perhaps of a path that is not here */
-	uint32_t recent_gone;       /* ->recent of paths that have ended */
-	uint32_t inherited;         /* the record's doubts: nobody knows on which paths they are */
-	uint32_t made;              /* keys that are surely there if nobody took one: made since then */
-	uint32_t calm;              /* generation less registrations when none were in doubt */
-	uint32_t undisturbed;       /* reservation_calm() at the next look if others take no keys */
-	uint64_t robbed_ms;         /* when a look last showed that they did; 0: what was written is over */
-	bool stirred;               /* that has changed since we began to join, */
-	bool missed;                /* and a path that had our key could be given another */
-	uint32_t asked;             /* so often our key was put over itself since the keys were read */
-	enum reservation_step step; /* out; NONE: no command is */
-	uint32_t step_nexus;        /* nexus number under which it was sent */
+	uint64_t elder;             /* as in the record; its path may not exist now */
+	uint32_t recent_gone;       /* unconfirmed registrations of removed paths */
+	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
+	uint32_t made; /* new registrations that must exist unless they were preempted */
+	uint32_t calm;              /* generation offset when no registration was unconfirmed */
+	/* Generation offset expected at the next read, unless another node removes keys. */
+	uint32_t undisturbed;
+	/*
+	 * When a read last showed that another node removed keys; 0 once the writes sent with those
+	 * keys have finished.
+	 */
+	uint64_t robbed_ms;
+	bool stirred;               /* the generation offset changed during this join */
+	bool missed; /* a path that had our key in this join accepted a new REGISTER */
+	uint32_t asked;             /* re-registrations of our key since the keys were read */
+	enum reservation_step step; /* the outstanding command, or STEP_NONE */
+	uint32_t step_nexus;        /* nexus number on which it was sent */
 	struct dsm_reservation_command command;
 	struct reservation_errand errand;
 	uint64_t now_ms;
 	uint64_t read_ms;        /* when the keys were last read */
-	uint64_t heard_ms;       /* when the unit last answered anything */
-	bool silent;             /* and it has not answered the last command */
-	uint64_t seen[RESERVATION_SEEN_MAX]; /* keys of peers, since the unit may have restarted */
+	uint64_t heard_ms;       /* time of the LUN's last response */
+	bool silent;             /* the last command got no response */
+	/* other nodes' keys seen since the target may have restarted */
+	uint64_t seen[RESERVATION_SEEN_MAX];
 	size_t seen_count;
-	uint64_t pause_until_ms; /* nothing is sent before */
-	unsigned int restless;   /* commands in a row without a rest: a limit on our own eagerness */
+	uint64_t pause_until_ms; /* send nothing before this time */
+	unsigned int restless;   /* commands since the last stable state, for rate limiting */
 	uint32_t todo;
 };
 
 /* reservation-send.c */
 void reservation_send(struct dsm_reservation *unit, enum reservation_step step,
 		      const struct dsm_reservation_nexus *through);
-/** The type that is wanted, of those the unit has. */
+/** Return the configured reservation type, or the best one that the LUN supports. */
 enum scsi_pr_type reservation_type(const struct dsm_reservation *unit);
 
 /* reservation-answer.c */
@@ -203,67 +222,71 @@ void reservation_on_read(struct dsm_reservation *unit, struct dsm_reservation_ne
 			 enum reservation_step step, enum reservation_answer answer,
 			 const struct dsm_reservation_event *event);
 /**
- * May the unit have kept this key over its restart, and not list it before its owner is back? Not
- * when it was there since.
+ * Whether the LUN may have preserved @key across a restart without listing it until its owner logs
+ * in again. False if the key has been seen since.
  */
 bool reservation_may_hide(const struct dsm_reservation *unit, uint64_t key);
 /**
- * Look again through this nexus, but not at once. Always the same pause: one that answers again
- * later is to be asked soon, however often that was so.
+ * Delay the next read on @nexus. The delay is constant, not a backoff, so that a path that recovers
+ * is used again soon, however often it has failed.
  */
 void reservation_pause_reading(const struct dsm_reservation *unit,
 			       struct dsm_reservation_nexus *nexus);
 
-/** For a digest: the same in whichever order keys come. */
+/** Hash one key. The sum of these hashes is independent of the order of the keys. */
 uint64_t reservation_mix(uint64_t key);
-/** What a nexus has that shows this key, which is not ours. */
+/** Return the enum reservation_guess for a nexus that has @key, which is not our key. */
 uint8_t reservation_guess(const struct reservation_facts *facts, uint64_t key);
 
 /* reservation-group.c */
-/** Keys were read through @reader. */
+/** Start comparing port groups with the keys that were just read through @reader. */
 void reservation_group_begin(struct dsm_reservation *unit,
 			     const struct dsm_reservation_nexus *reader);
-/** False: nothing is to be compared with what was read first. */
+/** Send the next comparison read. Returns false if no port group remains to be compared. */
 bool reservation_group_next(struct dsm_reservation *unit);
 void reservation_on_group(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
 			  enum reservation_step step, enum reservation_answer answer,
 			  const struct dsm_reservation_event *event);
-/** Paths whose group does not show the key that they are said to have carry nothing. */
+/** Disable registered paths whose port group does not list our key. */
 void reservation_drop_unshown(struct dsm_reservation *unit);
-/** Is our key seen through the nexus' own group? */
+/** Whether the port group of @nexus lists our key. */
 bool reservation_is_shown(const struct dsm_reservation_nexus *nexus);
-/** One with our key, through whose group the victim's key is still seen; NULL: none. */
+/** Return a registered nexus whose port group still lists the peer key, or NULL. */
 struct dsm_reservation_nexus *reservation_group_with_victim(struct dsm_reservation *unit);
 
 /* reservation-next.c */
-/** Do the next thing that leads from the facts to the intent, if there is one. */
+/** Take the next step from the observed state towards the intent, if there is one. */
 void reservation_next(struct dsm_reservation *unit);
 __attribute__((format(printf, 3, 4))) void
 reservation_enter(struct dsm_reservation *unit, enum dsm_reservation_state state,
 		  const char *format, ...);
-/** Our keys were taken away: nothing may be written any more. */
+/** Record that this node was fenced and must not write any more. */
 void reservation_fenced(struct dsm_reservation *unit);
-/** It is to be stored, as of this boot. */
+/** Stamp the record with the current boot ID and schedule it to be stored. */
 void reservation_change_record(struct dsm_reservation *unit);
-/** All is as it should be, or as it must be for now: time for what was held, and for the order. */
+/**
+ * Called when nothing more can be done towards the intent for now: release held I/O and advance the
+ * request. Returns the result of reservation_request_next().
+ */
 bool reservation_settle(struct dsm_reservation *unit);
-/** Has the unit forgotten everybody's keys? */
+/** Whether the target restarted and lost the keys of all nodes. */
 bool reservation_has_forgotten(const struct dsm_reservation *unit);
-/** The unit was asked to keep keys over its restart, and said that it can. */
+/** Whether APTPL is both configured and supported. */
 bool reservation_keeps_keys(const struct dsm_reservation *unit);
-/** The facts are old. */
+/** Mark the observed state as stale, so that it is read again. */
 void reservation_doubt(struct dsm_reservation *unit);
-/** A unit attention says that keys were taken away. */
+/** Handle a unit attention that reports preempted keys: stop I/O until our key is verified. */
 void reservation_alarm(struct dsm_reservation *unit);
 
 /*
- * One for each intent: what it asks for next. True: the record has changed, look again; else a command
- * is out, or nothing is to be done.
+ * The reservation_on_*() functions below take the next step for one intent each. They return true
+ * if the record changed and the state must be evaluated again, and false if a command was sent or
+ * there is nothing to do.
  */
 /* reservation-new.c */
 bool reservation_on_new(struct dsm_reservation *unit);
 bool reservation_on_kept_off(struct dsm_reservation *unit);
-/** Are there more keys than can be read? */
+/** If the key list is truncated and the join is not forced, enter BLOCKED and return true. */
 bool reservation_is_overcrowded(struct dsm_reservation *unit);
 /* reservation-out.c */
 bool reservation_on_out(struct dsm_reservation *unit);
@@ -271,44 +294,51 @@ bool reservation_on_out(struct dsm_reservation *unit);
 bool reservation_on_in(struct dsm_reservation *unit);
 bool reservation_on_lost(struct dsm_reservation *unit);
 
-/* reservation-nexus.c: the keys of single nexuses */
+/* reservation-nexus.c: registrations of individual nexuses */
 struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *unit, uint32_t path_id);
 bool reservation_ready(const struct dsm_reservation *unit,
 		       const struct dsm_reservation_nexus *nexus);
 /**
- * One through which commands may go now; with @registered: that has our key. NULL: none. Those that
- * have left this order waiting come last.
+ * Return a nexus that can send a command now, or NULL. With @registered it must have our key.
+ * Nexuses that failed to respond during the current request are chosen last.
  */
 struct dsm_reservation_nexus *reservation_reader(struct dsm_reservation *unit, bool registered);
-/** Send what the next nexus needs to have our key, or note that first. False: none needs anything. */
+/**
+ * Send the next command needed to register a nexus, or first update the record for it. Returns
+ * false if no nexus needs anything.
+ */
 bool reservation_register_next(struct dsm_reservation *unit);
-/** Does the nexus have a key of ours afterwards that it may not have had before? */
+/** Whether @step can register our key on a nexus that did not have it. */
 bool reservation_makes_key(enum reservation_step step);
 /**
- * The other way round. @recent: only registrations that were never confirmed; see reservation_withdraw() for
- * one that holds the reservation.
+ * Unregister the next nexus; returns false if there is none. If the flag is set, only unconfirmed
+ * registrations are removed. See reservation_withdraw() for one that holds the reservation.
  */
 bool reservation_unregister_next(struct dsm_reservation *unit, bool recent);
-/** Will a key be taken away as soon as a nexus has had its rest? */
+/** Whether a connected nexus may still be registered, to be unregistered after its backoff. */
 bool reservation_is_resting(const struct dsm_reservation *unit);
 /**
- * To preempt our own key brings the reservation to one path, and takes all our other keys away. Their
- * paths carry nothing from now on; when I/O on them has ended, the path to send it through is returned.
+ * Prepare to preempt our own key, which moves the reservation to one path and unregisters all other
+ * paths. Stops I/O on those paths and returns NULL. After a delay for that I/O to finish, the next
+ * call returns the path on which to send the PREEMPT.
  */
 struct dsm_reservation_nexus *reservation_gather(struct dsm_reservation *unit);
-/** Registrations of nexuses that are no more go with one PREEMPT, if there are more than that. */
+/**
+ * Remove stale registrations with one PREEMPT, if there is an old key or @registrations exceeds the
+ * number of usable registered nexuses. Returns true if the command was sent.
+ */
 bool reservation_sweep(struct dsm_reservation *unit, uint32_t registrations);
 /**
- * Keys of sessions that are no more are too many, or those of a machine whose number this one has taken
- * over are there: take them away. True: that goes on.
+ * Preempt our own key if old sessions have left too many registrations, or if the host whose node
+ * ID this node took over is still registered. Returns true while that is in progress.
  */
 bool reservation_sweep_ghosts(struct dsm_reservation *unit);
-/** Nothing on this nexus for a while; @why: and it counts as refused. */
+/** Send nothing on @nexus for an increasing delay. If @why is set, also mark it REFUSED. */
 void reservation_rest(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
 		      const char *why);
 void reservation_forget_nexuses(struct dsm_reservation *unit, enum dsm_registration registration);
 
-/** Generations count on from 0 after 2^32 - 1; only a restart brings them back. */
+/** Whether @generation precedes @other. PRGENERATION wraps at 2^32; only a restart decreases it. */
 static inline bool reservation_is_before(uint32_t generation, uint32_t other)
 {
 	return generation - other > UINT32_MAX / 2;
@@ -316,125 +346,133 @@ static inline bool reservation_is_before(uint32_t generation, uint32_t other)
 
 /* reservation-doubt.c */
 /**
- * Each new registration counts the generation up by one, a PREEMPT does so without one: if this
- * number is the same, nobody was preempted.
+ * Return the generation offset: PRGENERATION minus the number of registrations. A new registration
+ * increments both, whereas a PREEMPT increments PRGENERATION and adds none. So if the offset is
+ * unchanged, no key was preempted.
  */
 uint32_t reservation_calm(const struct dsm_reservation *unit);
-/** A key was put over itself, which counts the generation up, too. */
+/** Account for a re-registration of our key, which also increments PRGENERATION. */
 void reservation_count_asked(struct dsm_reservation *unit);
 /**
- * Write down that a key is about to be made on @nexus. False: that is on disk already, or does not
- * matter.
+ * Add the registration that is about to be made on @nexus to the record. Returns false if the
+ * record already covers it or does not need to.
  */
 bool reservation_note_doubt(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus);
-/** That key was there before all that are in doubt. */
+/** Use the port of @registration, which predates all unconfirmed ones, as the anchor port. */
 void reservation_see_elder(struct dsm_reservation *unit,
 			   const struct scsi_pr_registration *registration);
-/** Is that the key of which we know, or a daemon before us did, that it was there before? */
+/** Whether @registration is on the anchor port, as noted by this daemon or a previous one. */
 bool reservation_is_elder(const struct dsm_reservation *unit,
 			  const struct scsi_pr_registration *registration);
-/** All of them were looked at. True: the record has changed. */
+/** Clear the record's count if no registration is unconfirmed. Returns true if it changed. */
 bool reservation_forget_doubt(struct dsm_reservation *unit);
-/** Registrations that we made, or may have made, and have not seen among older ones yet. */
+/** Count the unconfirmed registrations. */
 uint32_t reservation_count_recents(const struct dsm_reservation *unit);
-/** A path had our key in this join, and READ FULL STATUS does not show it any more. */
+/** Whether READ FULL STATUS no longer lists a path that had our key during this join. */
 bool reservation_misses_shown(const struct dsm_reservation *unit);
 /**
- * A path that had our key in this join could be given another one. Either the unit forgets keys
- * with a session, or somebody took it away: then no more are left than what may have come since.
+ * Whether registrations made during this join were preempted. A path that had our key accepted a
+ * new REGISTER, so either the LUN drops registrations with their session, or the key was preempted.
+ * In the latter case, only registrations made since then remain.
  */
 bool reservation_misses_made(const struct dsm_reservation *unit);
-/** Was a registration sent of which nobody knows whether it has come, or will? */
+/** Whether a REGISTER got no response, so that it may have been or may still be executed. */
 bool reservation_awaits_key(const struct dsm_reservation *unit);
-/** Paths that had our key in this join, and may be down since. */
+/** Count the paths that had our key during this join, including those that are now down. */
 uint32_t reservation_count_shown(const struct dsm_reservation *unit);
-/** READ FULL STATUS shows no key of ours, but perhaps another node's with our number. */
+/** Whether READ FULL STATUS lists no registration of this node, ignoring a duplicate node ID. */
 bool reservation_has_none(const struct dsm_reservation *unit);
-/** May all keys of ours be of registrations that had no answer? */
+/** Whether all registrations of our key may come from REGISTERs that got no response. */
 bool reservation_may_be_late(const struct dsm_reservation *unit);
-/** Nexuses that have our key for sure. */
+/** Count the connected nexuses that are known to have our key. */
 uint32_t reservation_count_sure(const struct dsm_reservation *unit);
-/** May all keys of ours be newer than the last look? */
+/** Whether all registrations of our key may be newer than the last read, and so follow a fence. */
 bool reservation_is_doubtful(const struct dsm_reservation *unit);
 /**
- * The unit tells whose the keys are, or a nexus from before does; where neither can, the new keys
- * are taken back, and what is left tells. True: look again; else a command is out, or one rests.
+ * Determine whether this node was fenced: with READ FULL STATUS, or by testing a nexus that was
+ * registered earlier. If neither works, remove the new registrations and check what remains.
+ * Returns true if the state must be evaluated again, and false if a command was sent or a nexus is
+ * in backoff.
  */
 bool reservation_resolve_doubt(struct dsm_reservation *unit);
 /**
- * Keys were taken away, and the unit does not show one that we had: is it there? True: a path is asked,
- * or will be.
+ * After a preemption, test a confirmed nexus that READ FULL STATUS does not list. Returns true if
+ * the test was sent or is waiting for the nexus.
  */
 bool reservation_ask_unlisted(struct dsm_reservation *unit);
-/** All is as we left it, but for what others registered. */
+/** Accept the current state as the new baseline: this node was not fenced. */
 void reservation_end_doubt(struct dsm_reservation *unit);
-/** Older registrations are there, too: nobody took any away. */
+/** Confirm all registrations. Older ones still exist, so this node was not preempted. */
 void reservation_settle_recents(struct dsm_reservation *unit);
-/** The same, unless one may still come: also keys of paths that are down were there at this look. */
+/**
+ * Likewise, unless a REGISTER may still be executed. The last read also covers paths that are down.
+ */
 void reservation_settle_answered(struct dsm_reservation *unit);
 
 /* reservation-twin.c */
 /**
- * Is the key that was there when we came another node's now? True: a command is out, or the record
- * has changed: *again says which.
+ * Check whether the existing registrations of our key now belong to another node. Returns true if a
+ * command was sent (*@again is false) or the state must be evaluated again (*@again is true).
  */
 bool reservation_meet_twin(struct dsm_reservation *unit, bool *again);
-/** Write down what will tell after a boot. True: the record has changed. */
+/** Store the generation offset for use after a reboot. Returns true if the record changed. */
 bool reservation_keep_calm(struct dsm_reservation *unit);
 
 /* reservation-handover.c */
-/** The key that stands for a holder who has left. */
+/** Return the vacant key of the cluster that @key belongs to. */
 uint64_t reservation_vacant_key(uint64_t key);
-/** Does one of our keys hold the reservation alone? */
+/** Whether our key is the single holder of a registrants-only reservation. */
 bool reservation_is_held(const struct dsm_reservation *unit);
-/** Is the reservation to be had? */
+/** Whether the vacant key holds the reservation, so that this node can acquire it. */
 bool reservation_is_vacant(const struct dsm_reservation *unit);
-/** Before we leave. True: a command is out. */
+/** Before leaving, pass the reservation to the vacant key. Returns true if a command was sent. */
 bool reservation_hand_over(struct dsm_reservation *unit);
 /**
- * Take back what may never have been ours. But the reservation stays if one of these keys holds it: others
- * may rely on it. True: a command is out.
+ * Remove this node's unconfirmed registrations. If one of them holds the reservation, the
+ * reservation is preserved, because other nodes may rely on it. Returns true if a command was sent.
  */
 bool reservation_withdraw(struct dsm_reservation *unit);
-/** Take back the key that we left on a path which was not the holder. True: a command is out. */
+/**
+ * Remove the vacant key from a path that was not the holder. Returns true if a command was sent.
+ */
 bool reservation_clean_up(struct dsm_reservation *unit);
 void reservation_on_vacated(struct dsm_reservation *unit,
 			    const struct dsm_reservation_nexus *nexus);
-/** True: nobody has taken it yet, or it is given up just now. */
+/** Whether the vacant key is still waiting for a new holder, or is being unregistered now. */
 bool reservation_is_awaiting_heir(struct dsm_reservation *unit);
-/** Such keys that nobody is there to take. */
+/** Count the registrations of the vacant key if no peer exists to preempt them. */
 uint32_t reservation_count_abandoned(const struct dsm_reservation *unit);
 /**
- * Take back the one that we have left on a path that was lost then, or a daemon before us. True: a
- * command is out.
+ * Unregister a vacant key that was left on a path that then failed, or by a previous daemon.
+ * Returns true if a command was sent.
  */
 bool reservation_abandon_next(struct dsm_reservation *unit);
-/** True: it is time to read the keys again. */
+/** If it is time to check for a new holder, invalidate the state and return true. */
 bool reservation_look_for_heir(struct dsm_reservation *unit);
 
 /* reservation-order.c */
 void reservation_begin(struct dsm_reservation *unit, const struct dsm_reservation_order *order);
-/** All else is settled: the order's next step. True: the record has changed, look again. */
+/** Take the request's next step in a stable state. Returns true if the record changed. */
 bool reservation_order_next(struct dsm_reservation *unit);
-/** Does the running order want the node in? */
+/** Whether a JOIN or UNFENCE request is running. */
 bool reservation_order_joins(const struct dsm_reservation *unit);
-/** Or out? */
+/** Whether a LEAVE request is running. */
 bool reservation_order_leaves(const struct dsm_reservation *unit);
-/** Has the running order emptied the unit? Then that ends it. */
+/** If the running CLEAR request has removed all keys, complete it and return true. */
 bool reservation_order_cleared(struct dsm_reservation *unit);
 void reservation_order_tick(struct dsm_reservation *unit);
-/** Its turn has come; @error: or never will. */
+/** Let a waiting request proceed, or cancel it with @error. */
 void reservation_order_go(struct dsm_reservation *unit, int error);
-/** A command of the order that changes the unit; too many of them end it. */
+/** Send a command that changes the LUN for the request. Too many of them fail the request. */
 void reservation_send_change(struct dsm_reservation *unit, enum reservation_step step,
 			     struct dsm_reservation_nexus *through);
-/** Whose a key is. */
+/** Describe the owner of @key. */
 void reservation_describe(const struct dsm_reservation *unit, uint64_t key, char text[32]);
 __attribute__((format(printf, 3, 4))) void reservation_end(struct dsm_reservation *unit, int result,
 							   const char *format, ...);
 
 /* reservation-fence.c */
-/** The next step of a FENCE or PREEMPT; as reservation_order_next(). */
+/** Take the next step of a FENCE or PREEMPT. Returns like reservation_request_next(). */
 bool reservation_preempt(struct dsm_reservation *unit);
-/** The same for any order, where port groups differ: what can be taken is, and then it fails. */
+/** Likewise for any request if the port groups differ: preempt what is possible, then fail. */
 bool reservation_preempt_split(struct dsm_reservation *unit);

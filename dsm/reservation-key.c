@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reservation keys: whose they are, and as text. */
+/* Reservation keys: owner classification, formatting and parsing. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -12,8 +12,8 @@
 #define CLUSTER_BYTES 6
 
 /*
- * Keys of others can be told by constant bits only; the rest counts nodes, restarts or disks. What
- * a row matches by accident is still a key that is not ours.
+ * Keys of other software are recognized by their constant bits; the remaining bits number nodes,
+ * restarts or disks. An accidental match is harmless, because it is a foreign key in any case.
  */
 static const struct {
 	uint64_t mask, bits;
@@ -44,7 +44,7 @@ enum reservation_key_owner reservation_key_owner(uint64_t key, uint64_t own)
 		return RESERVATION_KEY_UNKNOWN;
 	if (key == own)
 		return RESERVATION_KEY_OWN;
-	/* No node has id 0: such a key is nobody's of us, whatever it begins with. */
+	/* No node has ID 0, so such a key is not a peer's, whatever its cluster ID. */
 	if (reservation_key_node(key) == 0)
 		return RESERVATION_KEY_UNKNOWN;
 	if (reservation_key_cluster(key) == reservation_key_cluster(own))
@@ -100,7 +100,7 @@ static bool skip_0x(const char **text)
 	return true;
 }
 
-/* Digits up to the end of @text; false: none, another character, or more than @max. */
+/* Parse all of @text. Returns false if it is empty, has an invalid character or exceeds @max. */
 static bool read_number(const char *text, int base, uint64_t max, uint64_t *number)
 {
 	uint64_t sum = 0;

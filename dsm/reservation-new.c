@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A unit that this node has not decided about: whose is it? */
+/* Intents NEW, FOREIGN and DUPLICATE_ID: determine whether this node may join a LUN. */
 #include "pathd/reservation-key.h"
 
 #include "reservation-internal.h"
 
 /*
- * Written down: the keys may be gone for a moment, as after a restart of the target, and the unit is
- * not ours for that. An order that is refused changes nothing.
+ * Store the decision to stay off the LUN: its keys may disappear briefly, for example after a
+ * target restart, and that must not let this node claim it. A refused request changes nothing.
  */
 static bool keep_off(struct dsm_reservation *unit, enum dsm_reservation_intent intent)
 {
@@ -28,13 +28,13 @@ static bool on_foreign(struct dsm_reservation *unit)
 	return keep_off(unit, DSM_RESERVATION_FOREIGN);
 }
 
-/* Our key is there and we do not know it. @return true: it is another node's. */
+/* Our key is registered unexpectedly. Whether it must be treated as another node's. */
 static bool is_twin(struct dsm_reservation *unit)
 {
 	return unit->facts.twin || unit->support.status == SUPPORT_NO;
 }
 
-/* Who comes anew must know who is there. */
+/* A joining node must see all keys, to rule out other clusters. */
 bool reservation_is_overcrowded(struct dsm_reservation *unit)
 {
 	if (!unit->facts.cut || unit->any_unit)
@@ -47,7 +47,7 @@ bool reservation_is_overcrowded(struct dsm_reservation *unit)
 bool reservation_on_new(struct dsm_reservation *unit)
 {
 	const struct dsm_reservation_config *config = unit->config;
-	/* What we could not take back when we left is no twin's. */
+	/* Registrations that this node could not remove when it left are not a duplicate node. */
 	const uint64_t left = unit->record.intent == DSM_RESERVATION_OUT ? unit->record.key : 0;
 	const bool ours = left == config->key || unit->facts.own == 0;
 
@@ -93,7 +93,7 @@ bool reservation_on_new(struct dsm_reservation *unit)
 		reservation_settle_recents(unit);
 	reservation_forget_nexuses(unit, DSM_REGISTRATION_UNKNOWN);
 	reservation_enter(unit, DSM_RESERVATION_STATE_JOINING, "%s", "");
-	if (!unit->alone) /* what was read may have been another node's, which has left since */
+	if (!unit->alone) /* the key may have belonged to another node that has since left */
 		reservation_doubt(unit);
 	reservation_change_record(unit);
 	return true;
@@ -103,16 +103,19 @@ bool reservation_on_kept_off(struct dsm_reservation *unit)
 {
 	const bool twin = unit->record.intent == DSM_RESERVATION_TWIN;
 
-	/* What we registered before we saw them. */
+	/* Remove the registrations made before the collision was detected. */
 	if (reservation_withdraw(unit))
 		return false;
-	/* Somebody was faster and fenced us: another id does not undo that. */
+	/* A peer fenced this node first. Changing the ID must not undo that. */
 	if (unit->made > 0 && unit->facts.own == 0 && !unit->facts.cut &&
 	    !reservation_has_forgotten(unit)) {
 		reservation_fenced(unit);
 		return true;
 	}
-	/* With other ids it is another node that looks at it; but not while a key of this one is left. */
+	/*
+	 * After an ID change, evaluate the LUN as a new node, unless the old key is still
+	 * registered.
+	 */
 	if (unit->record.key != unit->config->key &&
 	    (twin || (unit->facts.own == 0 && !unit->facts.cut))) {
 		unit->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * From the facts and the intent to the next step. Nothing here remembers what was done before: after
- * a crash, a lost answer or somebody else's doing the same questions are asked again.
+ * Choose the next step from the observed state and the intent. Nothing here depends on earlier
+ * steps: after a crash, a lost response or a change by another node, the same checks run again.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,8 +9,8 @@
 
 #include "reservation-internal.h"
 
-#define TURNS_MAX 8          /* a turn without a command has changed the record: a few in a row */
-#define RESTLESS_MAX 400     /* commands without a rest: 64 paths need about half of it */
+#define TURNS_MAX 8          /* an iteration without a command changes the record; a few suffice */
+#define RESTLESS_MAX 400     /* commands before a forced delay; 64 paths need about half of this */
 #define RESTLESS_PAUSE_MS 1000
 
 void reservation_doubt(struct dsm_reservation *unit)
@@ -22,8 +22,8 @@ void reservation_doubt(struct dsm_reservation *unit)
 }
 
 /*
- * The unit itself keeps the fenced out, but only while something is reserved: whoever fenced us may
- * leave, and take the reservation along, before we have read the keys.
+ * The LUN blocks a fenced node only while it is reserved. The fencing node may leave, and release
+ * the reservation, before this node has read the keys. So I/O must stop now.
  */
 void reservation_alarm(struct dsm_reservation *unit)
 {
@@ -53,7 +53,6 @@ void reservation_change_record(struct dsm_reservation *unit)
 	unit->unstored = true;
 }
 
-/* All is as it should be, or as it must be for now: time for what was held, and for the order. */
 bool reservation_settle(struct dsm_reservation *unit)
 {
 	unit->restless = 0;
@@ -74,9 +73,9 @@ void reservation_fenced(struct dsm_reservation *unit)
 }
 
 /*
- * Has the unit forgotten everybody's keys? Then it counts its generation from 0 again. That there
- * are none is no proof: who fenced us may have left. Each new key counts: when there are more keys
- * than that, it has kept some over its restart.
+ * A LUN that lost all keys restarts PRGENERATION at 0. An empty key list alone is not evidence,
+ * because the node that fenced this one may have left. Every new registration increments
+ * PRGENERATION, so if there are more keys than that, some survived the restart.
  */
 bool reservation_has_forgotten(const struct dsm_reservation *unit)
 {
@@ -102,15 +101,15 @@ static bool on_fenced(struct dsm_reservation *unit)
 		return reservation_settle(unit);
 	}
 	reservation_enter(unit, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
-	/* What we registered before we knew. */
+	/* Remove the registrations made before the fence was detected. */
 	if (unit->facts.own > 0 && reservation_unregister_next(unit, true))
 		return false;
 	return reservation_settle(unit);
 }
 
-/* ---- one turn ---- */
+/* ---- one iteration ---- */
 
-/* True: all that must be known is known. */
+/* Send the next read that is needed. Returns true if the observed state is complete. */
 static bool read_next(struct dsm_reservation *unit)
 {
 	struct dsm_reservation_nexus *reader = reservation_reader(unit, false);

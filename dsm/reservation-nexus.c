@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which nexus has which key, and what is to be sent so that it has ours, or none. */
+/* Track the key of each nexus, and choose the commands that register or unregister it. */
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,10 +8,10 @@
 
 #include "reservation-internal.h"
 
-#define GHOSTS_MAX 32      /* our limit: a unit lists 1,023 keys of all nodes */
-#define MOVE_PAUSE_MS 1000 /* I/O on paths whose keys are about to go ends within it */
+#define GHOSTS_MAX 32      /* limit on stale registrations: a LUN lists 1,023 keys for all nodes */
+#define MOVE_PAUSE_MS 1000 /* time for I/O to finish on paths about to be preempted */
 #define REST_FIRST_MS 200
-#define REST_MAX_MS 60000 /* our limit: a nexus that is refused is tried again this late */
+#define REST_MAX_MS 60000 /* pathd's limit on the backoff of a refused nexus */
 
 struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *unit, uint32_t path_id)
 {
@@ -79,7 +79,7 @@ void reservation_forget_nexuses(struct dsm_reservation *unit, enum dsm_registrat
 
 /* ---- registering ---- */
 
-/* The unit may say by itself who has which key: then nothing is sent that changes anything. */
+/* Prefer READ FULL STATUS for finding a nexus's key, because it changes nothing. */
 static bool can_look(const struct dsm_reservation *unit, const struct dsm_reservation_nexus *nexus)
 {
 	const struct reservation_facts *facts = &unit->facts;
@@ -171,9 +171,11 @@ bool reservation_is_resting(const struct dsm_reservation *unit)
 	return false;
 }
 
-/* ---- fewer keys ---- */
+/* ---- removing stale registrations ---- */
 
-/* Registrations of nexuses that are no more go with one PREEMPT of our own key, while we can. */
+/*
+ * One PREEMPT of our key removes the registrations of vanished nexuses. It needs a registered path.
+ */
 bool reservation_sweep(struct dsm_reservation *unit, uint32_t registrations)
 {
 	struct dsm_reservation_nexus *through = reservation_reader(unit, true);
@@ -203,7 +205,7 @@ struct dsm_reservation_nexus *reservation_gather(struct dsm_reservation *unit)
 	return NULL;
 }
 
-/* Else the sender's own key may go, too: SPC-4, "Preempting". */
+/* Whether preempting our own key preserves the sender's registration. SPC-4, "Preempting". */
 static bool keeps_sender(const struct dsm_reservation *unit)
 {
 	const struct scsi_pr_reservation *present = &unit->facts.reservation;

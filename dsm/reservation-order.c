@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The administrator's orders. Each is a state of the unit that is to be reached: it is compared with
- * the facts after every command, so that an answer that was lost does no harm.
+ * Requests from the administrator. Each request describes a desired state of the LUN, which is
+ * compared with the observed state after every command, so a lost response does no harm.
  */
 #include <errno.h>
 #include <stdarg.h>
@@ -14,9 +14,9 @@
 
 #include "reservation-internal.h"
 
-#define BLIND_MS 10000 /* so long nothing was answered: nobody knows */
-#define ORDER_MS 25000 /* our limit for a whole order: fence agents wait for 30 s */
-#define TRIES_MAX 12    /* commands that change the unit, for one order */
+#define BLIND_MS 10000 /* fail a request after this long without a response */
+#define ORDER_MS 25000 /* pathd's limit for a whole request; fence agents wait 30 s */
+#define TRIES_MAX 12    /* per request: commands that change the LUN */
 
 void reservation_end(struct dsm_reservation *unit, int result, const char *format, ...)
 {
@@ -27,7 +27,7 @@ void reservation_end(struct dsm_reservation *unit, int result, const char *forma
 	vsnprintf(errand->text, sizeof(errand->text), format, arguments);
 	va_end(arguments);
 	if (errand->anew)
-		reservation_doubt(unit); /* refused: what was decided before is so again */
+		reservation_doubt(unit); /* the join was refused: return to the previous state */
 	errand->result = result;
 	errand->running = false;
 	unit->moving = false;
@@ -63,7 +63,7 @@ void reservation_send_change(struct dsm_reservation *unit, enum reservation_step
 		reservation_send(unit, step, through);
 }
 
-/* ---- beginning ---- */
+/* ---- starting a request ---- */
 
 static bool is_latched(const struct dsm_reservation *unit)
 {
@@ -71,19 +71,19 @@ static bool is_latched(const struct dsm_reservation *unit)
 	       strcmp(unit->record.boot, unit->config->boot) == 0;
 }
 
-/* As if we saw the unit for the first time: whose it is comes first. */
+/* Unless already joined, treat the LUN as new and check its ownership first. */
 static void begin_join(struct dsm_reservation *unit, const struct dsm_reservation_order *order)
 {
 	bool in = unit->record.intent == DSM_RESERVATION_IN &&
 		  unit->state != DSM_RESERVATION_STATE_LOST;
 
-	/* It was about to leave, and no key was taken back yet; perhaps by others. */
+	/* A LEAVE has not unregistered anything yet, although a peer may have preempted the key. */
 	if (unit->record.intent == DSM_RESERVATION_OUT && unit->record.key != 0 &&
 	    (unit->record.confirmed || unit->made > 0)) {
 		unit->record.intent = DSM_RESERVATION_IN;
 		unit->unstored = true;
 		in = true;
-		/* The command that is out may take one back, or all. */
+		/* The outstanding command may remove one registration, or all. */
 		reservation_forget_nexuses(unit, DSM_REGISTRATION_UNKNOWN);
 	}
 	if (order->verb == DSM_RESERVATION_JOIN && is_latched(unit)) {
@@ -99,7 +99,7 @@ static void begin_join(struct dsm_reservation *unit, const struct dsm_reservatio
 
 static void begin_leave(struct dsm_reservation *unit)
 {
-	/* NEW: whose unit it is comes first. */
+	/* With intent NEW, the LUN's ownership is checked first. */
 	if (unit->record.intent != DSM_RESERVATION_IN &&
 	    unit->record.intent != DSM_RESERVATION_OUT &&
 	    unit->record.intent != DSM_RESERVATION_LOST)
@@ -129,7 +129,8 @@ void reservation_begin(struct dsm_reservation *unit, const struct dsm_reservatio
 		begin_leave(unit);
 		break;
 	case DSM_RESERVATION_REKEY:
-		unit->errand.order.key = unit->config->key; /* counted: does anybody have it? */
+		/* so that existing registrations of the new key are counted */
+		unit->errand.order.key = unit->config->key;
 		break;
 	case DSM_RESERVATION_RESERVE:
 	case DSM_RESERVATION_RELEASE:
@@ -141,7 +142,7 @@ void reservation_begin(struct dsm_reservation *unit, const struct dsm_reservatio
 	}
 }
 
-/* ---- states in which there is nothing to do but say so ---- */
+/* ---- states in which a request finishes immediately ---- */
 
 static const struct hindrance {
 	int result;
@@ -167,7 +168,7 @@ static bool is_hindered(struct dsm_reservation *unit)
 				unit->reason);
 		return true;
 	}
-	/* Who fences and is fenced meanwhile has lost a race. */
+	/* A node that is fenced during its own fence has lost the race. */
 	if (unit->state == DSM_RESERVATION_STATE_FENCED && unit->errand.tries > 0) {
 		reservation_end(unit, -ENOKEY, "another node was faster: this node is fenced");
 		return true;
@@ -182,7 +183,7 @@ static bool is_hindered(struct dsm_reservation *unit)
 	return true;
 }
 
-/* ---- each order, when the node is in and all else is settled ---- */
+/* ---- the requests, once the node has joined and the state is stable ---- */
 
 static void end_joined(struct dsm_reservation *unit)
 {
@@ -243,8 +244,8 @@ static struct dsm_reservation_nexus *nth_confirmed(struct dsm_reservation *unit,
 }
 
 /*
- * The holder is a nexus that is not there any more: RELEASE from others is GOOD and does nothing. So
- * the reservation comes to a path that is there.
+ * The holding nexus no longer exists, and RELEASE from a non-holder returns GOOD without effect. So
+ * first move the reservation to an existing path.
  */
 static void move_reservation(struct dsm_reservation *unit)
 {
@@ -284,7 +285,7 @@ static bool release(struct dsm_reservation *unit)
 				scsi_pr_type_name(present->type));
 		return false;
 	}
-	if (unit->record.type != SCSI_PR_TYPE_NONE) { /* else it would be taken again */
+	if (unit->record.type != SCSI_PR_TYPE_NONE) { /* otherwise this node would reserve again */
 		unit->record.type = SCSI_PR_TYPE_NONE;
 		unit->unstored = true;
 		return true;
@@ -330,7 +331,7 @@ static bool clear(struct dsm_reservation *unit)
 	return false;
 }
 
-/* A path that is away would keep the old key, and could write with it after a fence. */
+/* A path that is down would retain the old key, and could write with it after a fence. */
 static bool all_registered(const struct dsm_reservation *unit)
 {
 	for (size_t i = 0; i < unit->nexus_count; i++)
@@ -363,7 +364,7 @@ static bool rekey(struct dsm_reservation *unit)
 	unit->unstored = true;
 	for (size_t i = 0; i < unit->nexus_count; i++)
 		unit->nexuses[i].old = unit->nexuses[i].registration == DSM_REGISTRATION_YES;
-	reservation_doubt(unit); /* to be counted by the new keys */
+	reservation_doubt(unit); /* recount with the new key and old key */
 	return true;
 }
 
@@ -409,7 +410,7 @@ void reservation_order_go(struct dsm_reservation *unit, int error)
 		reservation_end(unit, error, "nothing was done");
 }
 
-/* Not while a command that changes something is out: its end is worth waiting for. */
+/* False while a command that changes the LUN is outstanding: its result is worth waiting for. */
 static bool is_dead(const struct dsm_reservation *unit)
 {
 	bool attached = false;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The node wants no key: what it has is taken back, path after path. */
+/* Intent OUT: unregister this node, one path at a time. */
 #include "reservation-internal.h"
 
 bool reservation_on_out(struct dsm_reservation *unit)
@@ -8,7 +8,7 @@ bool reservation_on_out(struct dsm_reservation *unit)
 		reservation_enter(unit, DSM_RESERVATION_STATE_LEFT, "%s", "");
 		return reservation_settle(unit);
 	}
-	/* Left in the midst of a rekey: one key after the other. */
+	/* The node is leaving during a rekey: remove the new key first, then the old one. */
 	if (unit->record.old_key != 0 && unit->facts.own == 0 && !unit->facts.cut) {
 		unit->record.key = unit->record.old_key;
 		unit->record.old_key = 0;
@@ -24,8 +24,10 @@ bool reservation_on_out(struct dsm_reservation *unit)
 	}
 	if (reservation_is_doubtful(unit))
 		return reservation_resolve_doubt(unit);
-	/* Fenced before we took the first one back: who is out by his own will may write again when
-	 * nothing is reserved, who is fenced may not. */
+	/*
+	 * The node was fenced before it unregistered anything. The difference matters: a node that
+	 * left voluntarily may write while the LUN is not reserved, but a fenced node may not.
+	 */
 	if ((unit->record.confirmed || unit->made > 0) && unit->facts.own == 0 &&
 	    !unit->facts.cut && !reservation_has_forgotten(unit)) {
 		reservation_fenced(unit);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What PERSISTENT RESERVE IN tells of a unit: who is registered, who holds it, what it can. */
+/* Process PERSISTENT RESERVE IN responses: registrations, reservation and capabilities. */
 #include <string.h>
 
 #include "base/array.h"
@@ -12,13 +12,13 @@
 #define READ_PAUSE_MS 1000
 #define STATUS_ROW_MAX (28 + SCSI_PR_INITIATOR_SIZE)
 
-/* The key that we have on this unit, or are about to have. */
+/* Return the key that this node has on the LUN, or is about to register. */
 static uint64_t own_key(const struct dsm_reservation *unit)
 {
 	return unit->record.key && !unit->errand.anew ? unit->record.key : unit->config->key;
 }
 
-/* Once for each node; when there is no room for another one, it is not known. */
+/* Remember each key once. If the table is full, further keys are treated as never seen. */
 static void remember(struct dsm_reservation *unit, uint64_t key)
 {
 	for (size_t i = 0; i < unit->seen_count; i++)
@@ -101,14 +101,15 @@ static bool on_keys(struct dsm_reservation *unit, const struct dsm_reservation_n
 	facts->strange = facts->digest = 0;
 	facts->spares = 0;
 	facts->disguised = false;
-	if (reader->since_ms >= unit->read_ms) /* no session tells that the unit did not restart */
+	/* no session spans both reads, so the target may have restarted */
+	if (reader->since_ms >= unit->read_ms)
 		unit->seen_count = 0;
 	for (uint32_t i = 0; i < keys.count; i++)
 		count_key(unit, scsi_pr_key_at(data, i));
 	unit->errand.absent &= facts->victim == 0;
 	if (facts->keys_known && reservation_calm(unit) != unit->undisturbed) {
 		unit->robbed_ms = unit->now_ms;
-		unit->errand.ended = false; /* it may have had a key again, and written with it */
+		unit->errand.ended = false; /* the peer may have registered again and written */
 	}
 	unit->undisturbed = reservation_calm(unit);
 	unit->errand.ended &= facts->victim == 0;
@@ -164,7 +165,9 @@ static bool is_ours(const struct dsm_reservation *unit, const char *initiator)
 	return false;
 }
 
-/* Was it there before those that are still in doubt? Where a port is new to us, nobody knows. */
+/*
+ * Whether @registration predates the unconfirmed ones. For an unknown port that may be undecidable.
+ */
 static bool is_senior(const struct dsm_reservation *unit,
 		      const struct scsi_pr_registration *registration)
 {
@@ -232,7 +235,7 @@ static void on_status(struct dsm_reservation *unit, const uint8_t *data, size_t 
 		unit->nexuses[i].listed = false;
 	while ((more = scsi_pr_status_next(data, length, &offset, &registration)) > 0)
 		see_registration(unit, &registration);
-	/* LIO stops where the next one has no room, and does not say so. */
+	/* LIO silently truncates the list at the first entry that does not fit. */
 	unit->facts.status_complete = length + STATUS_ROW_MAX < SCSI_PR_IN_MAX;
 	unit->support.status = more < 0 ? SUPPORT_NO : SUPPORT_YES;
 }
@@ -269,7 +272,8 @@ static void read_refused(struct dsm_reservation *unit, struct dsm_reservation_ne
 	} else if (step == STEP_STATUS) {
 		unit->support.status = SUPPORT_NO;
 	} else if (unit->record.intent != DSM_RESERVATION_NEW) {
-		reservation_pause_reading(unit, nexus); /* it had keys, and opens nothing */
+		/* it supported keys before: do not allow I/O without one */
+		reservation_pause_reading(unit, nexus);
 		if (unit->record.intent == DSM_RESERVATION_IN)
 			reservation_enter(unit, DSM_RESERVATION_STATE_UNKNOWN,
 					  "it had keys, and does not tell them any more");
@@ -289,7 +293,7 @@ void reservation_on_read(struct dsm_reservation *unit, struct dsm_reservation_ne
 		if (!read_data(unit, nexus, step, event))
 			reservation_pause_reading(unit, nexus);
 		break;
-	case ANSWER_CONFLICT: /* these are allowed under every persistent reservation */
+	case ANSWER_CONFLICT: /* no persistent reservation blocks PERSISTENT RESERVE IN */
 		reservation_enter(unit, DSM_RESERVATION_STATE_BLOCKED,
 				  "a SCSI-2 reservation is in the way");
 		unit->pause_until_ms = unit->now_ms + BLOCKED_PAUSE_MS;

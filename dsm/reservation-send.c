@@ -1,28 +1,29 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The commands of the reservation machine, one row a step. */
+/* Build the SCSI command for each step of the reservation state machine. */
 #include "base/array.h"
 
 #include "reservation-internal.h"
 
 #define READ_TIMEOUT_MS 5000
-#define COMPARE_TIMEOUT_MS 2000 /* our limit: an order goes on without a head that hangs */
+/* pathd's limit: a request then continues without a hung controller */
+#define COMPARE_TIMEOUT_MS 2000
 
-/** Which of our numbers go into a parameter list. */
+/** The key to put into a field of the parameter list. */
 enum key_of {
 	KEY_NONE,
 	KEY_OURS,
 	KEY_OLD,
 	KEY_VICTIM,
 	KEY_VACANT,
-	KEY_SPARE, /* that the nexus is said to have */
-	KEY_SWEPT, /* the old key if there is one, else our own */
+	KEY_SPARE, /* the vacant or probe key that the nexus is assumed to have */
+	KEY_SWEPT, /* the old key if there is one, otherwise our key */
 };
 
-/** What the type field says. */
+/** The value of the TYPE field. */
 enum type_of {
 	TYPE_IGNORED,
 	TYPE_WANTED,
-	TYPE_PRESENT, /* of the reservation that is there; else the wanted one */
+	TYPE_PRESENT, /* that of the existing reservation, otherwise the desired type */
 };
 
 static const struct out_row {
@@ -76,7 +77,7 @@ static uint64_t key_of(const struct dsm_reservation *unit,
 enum scsi_pr_type reservation_type(const struct dsm_reservation *unit)
 {
 	static const enum scsi_pr_type best[] = {
-		SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS, /* no path is the holder that can be lost */
+		SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS, /* no single holder path that can fail */
 		SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	};
 

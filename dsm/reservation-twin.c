@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A node that was away finds its key on the unit. Is it still its own? It may have been fenced, and
- * another machine have taken its place and its number since.
+ * Duplicate node ID detection. A node that returns and finds its key on the LUN must check that the
+ * key is still its own: it may have been fenced, and replaced by another host with the same ID.
  */
 #include <string.h>
 
@@ -13,9 +13,10 @@ static bool is_this_boot(const struct dsm_reservation *unit)
 }
 
 /*
- * A key of ours beside another node's may be left of a time before that one had our number. Where the
- * unit does not say whose a key is, all we see is that keys were taken away since: perhaps ours. Neither
- * counts for a daemon that was only started anew: others may come and leave at any moment.
+ * Whether our key now belongs to another host. If both hosts are registered, this host's
+ * registration may predate the replacement. Without READ FULL STATUS, the only evidence is that
+ * some keys were removed since, possibly this node's. Neither applies after a mere daemon restart,
+ * because other nodes may join and leave at any time.
  */
 static bool is_of_another(const struct dsm_reservation *unit)
 {
@@ -26,8 +27,8 @@ static bool is_of_another(const struct dsm_reservation *unit)
 }
 
 /*
- * But each of our ports can be asked whether it has our key: who takes that from one takes it from all.
- * Not when the last one may have come after a fence.
+ * Test whether one of this node's ports still has our key; a PREEMPT would have removed it from
+ * all. This does not work if the last registration may have been executed after a fence.
  */
 static bool ask_port(struct dsm_reservation *unit)
 {
@@ -49,7 +50,10 @@ bool reservation_meet_twin(struct dsm_reservation *unit, bool *again)
 {
 	const bool calm = unit->support.status != SUPPORT_YES ||
 			  (!unit->alarm && reservation_calm(unit) == unit->calm);
-	/* Others that register several keys at once can make it look calm. */
+	/*
+	 * The generation offset can look unchanged if another node registers several ports in one
+	 * command.
+	 */
 	const bool replaced = unit->facts.status_fresh && unit->facts.status_complete &&
 			      unit->facts.twin && unit->facts.ours == 0;
 
@@ -61,7 +65,7 @@ bool reservation_meet_twin(struct dsm_reservation *unit, bool *again)
 		reservation_send(unit, STEP_STATUS, reservation_reader(unit, false));
 		return true;
 	}
-	/* They went since they were counted; or the unit does not show what it has. */
+	/* Our key was removed since READ KEYS, or READ FULL STATUS omits it. Count once more. */
 	if (unit->facts.status_fresh && unit->facts.status_complete && unit->facts.shown == 0 &&
 	    !unit->counted_again) {
 		unit->counted_again = true;
@@ -76,7 +80,7 @@ bool reservation_meet_twin(struct dsm_reservation *unit, bool *again)
 	if (unit->recognized)
 		return false;
 	*again = true;
-	if (is_this_boot(unit)) /* what it had to write then may still wait */
+	if (is_this_boot(unit)) /* writes from before the fence may still be queued */
 		reservation_fenced(unit);
 	else
 		unit->record.intent = DSM_RESERVATION_TWIN;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The reservation machine from outside: events, the gate, the view. */
+/* Public interface of the reservation state machine: events, I/O permission and status. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,9 +9,9 @@
 #include "reservation-internal.h"
 
 #define STORE_PAUSE_MS 1000
-#define WAIT_TICK_MS 1000 /* an order that waits looks at the clock so often */
-#define UNSUPPORTED_CHECKS 15 /* a unit without reservations is asked that much more seldom */
-#define CONFLICTS_MAX 2 /* on a nexus that has our key: then the unit does not mean it */
+#define WAIT_TICK_MS 1000 /* interval for checking a running request's timeouts */
+#define UNSUPPORTED_CHECKS 15 /* multiplies the check interval if reservations are unsupported */
+#define CONFLICTS_MAX 2 /* I/O conflicts on a registered nexus before it is marked REFUSED */
 
 size_t dsm_reservation_size(void)
 {
@@ -82,7 +82,7 @@ static void on_path_down(struct dsm_reservation *unit, uint32_t path_id)
 	for (size_t i = 0; i < unit->nexus_count; i++)
 		if (unit->nexuses[i].path.nexus != 0)
 			return;
-	unit->recognized = false; /* whatever happens meanwhile, nobody sees it */
+	unit->recognized = false; /* with no path left, changes on the LUN go unnoticed */
 }
 
 static void on_path_gone(struct dsm_reservation *unit, uint32_t path_id)
@@ -95,7 +95,7 @@ static void on_path_gone(struct dsm_reservation *unit, uint32_t path_id)
 	*nexus = unit->nexuses[--unit->nexus_count];
 }
 
-/* ---- what others saw ---- */
+/* ---- external events ---- */
 
 static void on_suspect(struct dsm_reservation *unit, const struct dsm_reservation_event *event)
 {
@@ -111,7 +111,7 @@ static void on_suspect(struct dsm_reservation *unit, const struct dsm_reservatio
 		return;
 	nexus->registration = DSM_REGISTRATION_UNKNOWN;
 	nexus->confirmed = false;
-	/* LIO with two sessions to one portal group lets only one of them in. */
+	/* With two sessions to one portal group, LIO allows I/O on only one of them. */
 	if (++nexus->conflicts >= CONFLICTS_MAX)
 		reservation_rest(unit, nexus, "the unit refuses I/O although it has the key");
 }
@@ -145,11 +145,12 @@ static void on_tick(struct dsm_reservation *unit)
 	}
 }
 
-/* ---- the gate ---- */
+/* ---- I/O permission ---- */
 
 /*
- * May it be used without a key? Not because nothing is reserved at the moment, as when the unit has
- * forgotten all: whoever was fenced, or has left, would write beside those that come back.
+ * Whether the LUN may be used without a key. A missing reservation is not enough, because the LUN
+ * may have just lost its keys. A node that was fenced or has left would then write concurrently
+ * with the nodes that rejoin.
  */
 static bool is_open(const struct dsm_reservation *unit)
 {
@@ -186,7 +187,7 @@ bool dsm_reservation_blocked(const struct dsm_reservation *unit)
 	       (unit->state == DSM_RESERVATION_STATE_LEFT && !is_open(unit));
 }
 
-/* Who carries I/O asks again only when told to. */
+/* Update the I/O permissions. The caller rereads them only after DSM_RESERVATION_DO_GATE. */
 static void watch_gate(struct dsm_reservation *unit)
 {
 	const bool blocked = dsm_reservation_blocked(unit);
@@ -250,7 +251,7 @@ uint32_t dsm_reservation_handle(struct dsm_reservation *unit,
 	return unit->todo;
 }
 
-/* ---- what there is to see ---- */
+/* ---- status queries ---- */
 
 void dsm_reservation_view(const struct dsm_reservation *unit, struct dsm_reservation_view *out)
 {
@@ -294,7 +295,8 @@ bool dsm_reservation_wake(const struct dsm_reservation *unit, uint64_t *wake_ms)
 		}
 		if (unit->facts.keys_fresh)
 			at_ms = MIN_OF(at_ms, check_at(unit));
-		else if (attached) /* an order that was refused leaves old facts, and nobody asks */
+		/* a refused request leaves stale state that nothing else would reread */
+		else if (attached)
 			at_ms = MIN_OF(at_ms, unit->now_ms + WAIT_TICK_MS);
 		if (unit->pause_until_ms > unit->now_ms)
 			at_ms = unit->pause_until_ms;

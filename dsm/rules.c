@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the end of a command means: the table. First match wins, so the special stands before the
- * general. tests/unit/dsm/test-verdict.c has a row for each row here.
+ * The disposition table. The first match wins, so specific rules precede general ones.
+ * tests/unit/dsm/test-verdict.c has a test case for every rule.
  *
- * A command that changes state once (DSM_COMMAND_STATE) is never repeated after an answer that
- * leaves open whether it was carried out: its rows say READ_BACK and stand first.
+ * A non-repeatable command (DSM_COMMAND_STATE) is never retried if it may have been executed. Its
+ * rules specify READ_BACK and come first.
  *
- * Source: SPC-4, annex "ASC and ASCQ assignments" (what codes say); for what to do, the kernel's
- * scsi_decide_disposition(), scsi_check_sense() and dm-multipath's path errors, Microsoft's
- * DsmInterpretError, and what tgt, istgt and LIO were seen to answer.
+ * Source: SPC-4, annex "ASC and ASCQ assignments", for the meaning of the codes. The actions follow
+ * the kernel's scsi_decide_disposition() and scsi_check_sense(), dm-multipath's path errors,
+ * Microsoft's DsmInterpretError, and the observed responses of tgt, istgt and LIO.
  */
 #include <errno.h>
 
@@ -18,13 +18,13 @@
 
 #define SECOND 1000
 #define UA_RETRIES 5        /* as the kernel's SD_MAX_RETRIES */
-#define POISON_RETRIES 8    /* our limit: no single command fails more paths by a broken answer */
+#define POISON_RETRIES 8    /* pathd's limit on paths that one command fails by invalid responses */
 #define BUSY_WINDOW (180 * SECOND) /* the kernel's (retries + 1) * 30 s */
 
 #define ANY DSM_COMMAND_ANY
 #define STATE DSM_COMMAND_STATE
 
-/* Keys of a row: which end of a command it is about. */
+/* Match criteria of a rule. */
 #define ENDED(transport_, commands_) .transport = (transport_), .commands = (commands_)
 #define STATUS(status_, commands_) \
 	.transport = DSM_TRANSPORT_DELIVERED, .status = (status_), .commands = (commands_)
@@ -38,7 +38,7 @@
 #define ASCS(key_, asc0, asc1) SENSE(key_, asc0, asc1, 0x00, 0xff, ANY)
 #define KEY(key_) SENSE(key_, 0x00, 0xff, 0x00, 0xff, ANY)
 
-/* Values of a row: what follows. */
+/* Actions of a rule. */
 #define OK .action = DSM_ACTION_OK, .then = DSM_ACTION_OK
 #define CALLER(error_) \
 	.action = DSM_ACTION_CALLER, .then = DSM_ACTION_CALLER, .error = (error_)
@@ -66,7 +66,7 @@
 #define WORN DSM_EVENT_PATH_ERROR
 
 static const struct dsm_rule rules[] = {
-	/* Below SCSI. */
+	/* Transport errors. */
 	{ "no connection", ENDED(DSM_TRANSPORT_NO_CONNECTION, ANY), FAIL_PATH(0, EIO) },
 	{ "login refused", ENDED(DSM_TRANSPORT_LOGIN_REFUSED, ANY), FAIL_PATH(0, EACCES) },
 	{ "target moved", ENDED(DSM_TRANSPORT_TARGET_MOVED, ANY), FAIL_PATH(0, EIO) },
@@ -105,7 +105,7 @@ static const struct dsm_rule rules[] = {
 	  .action = DSM_ACTION_RESV_CHECK, .then = DSM_ACTION_CALLER, .error = EBADE,
 	  .events = DSM_EVENT_RESV_CHECK },
 
-	/* CHECK CONDITION, but no sense, or about another command. */
+	/* CHECK CONDITION without sense data, or with a deferred error. */
 	{ "check condition without sense, outcome unknown", STATUS(SCSI_CHECK_CONDITION, STATE),
 	  .sense = DSM_RULE_NO_SENSE, READ_BACK(EIO) },
 	{ "check condition without sense", STATUS(SCSI_CHECK_CONDITION, ANY),
@@ -124,13 +124,13 @@ static const struct dsm_rule rules[] = {
 	{ "recovered", KEY(0x1), OK },
 	{ "completed", KEY(0xf), OK },
 
-	/* 2 not ready. Rules that end in FAIL_PATH carry no events. */
+	/* 2 not ready. Rules that fall back to FAIL_PATH set no events. */
 	{ "not ready, cause not reportable", CODE(0x2, 0x04, 0x00),
 	  SAME(3, SECOND, FAIL_PATH, EIO) },
 	{ "becoming ready", CODE(0x2, 0x04, 0x01), WAIT(30 * SECOND, SECOND, FAIL_PATH, EIO) },
 	{ "unit is stopped", CODE(0x2, 0x04, 0x02), .action = DSM_ACTION_START_UNIT,
 	  .then = DSM_ACTION_FAIL_PATH, .error = EIO },
-	/* The other controller's port of a CLARiiON says so, and one that is being updated. */
+	/* A CLARiiON reports this on the non-owning controller, and during an update. */
 	{ "manual intervention required", CODE(0x2, 0x04, 0x03), FAIL_PATH(0, EIO),
 	  .events = DSM_EVENT_NOT_OWNER },
 	{ "unit is busy with itself", CODES(0x2, 0x04, 0x04, 0x09),
@@ -151,14 +151,14 @@ static const struct dsm_rule rules[] = {
 	{ "configuration in progress", CODE(0x2, 0x04, 0x1d),
 	  WAIT(BUSY_WINDOW, SECOND, CALLER, EIO) },
 	{ "depopulation", CODES(0x2, 0x04, 0x24, 0x25), CALLER(EIO) },
-	/* LIO answers this to PERSISTENT RESERVE OUT that it carried out. */
+	/* LIO can return this for a PERSISTENT RESERVE OUT that it has executed. */
 	{ "unit communication failure, outcome unknown", SENSE(0x2, 0x08, 0x08, 0x00, 0xff, STATE),
 	  READ_BACK(EIO) },
 	{ "unit communication failure", ASC(0x2, 0x08), SAME(2, 100, FAIL_PATH, EIO) },
 	{ "medium not present", ASC(0x2, 0x3a), CALLER(ENOMEDIUM), .events = DSM_EVENT_MEDIUM },
 	{ "not ready", KEY(0x2), SAME(3, SECOND, FAIL_PATH, EIO) },
 
-	/* 3 medium error: the same on every path. */
+	/* 3 medium error: another path would not help. */
 	{ "unrecovered read error", ASC(0x3, 0x11), CALLER(ENODATA), .events = DSM_EVENT_MEDIUM },
 	{ "address mark or record not found", ASCS(0x3, 0x13, 0x14), CALLER(ENODATA),
 	  .events = DSM_EVENT_MEDIUM },
@@ -176,7 +176,7 @@ static const struct dsm_rule rules[] = {
 	{ "internal target failure", ASC(0x4, 0x44), OTHER(1, EREMOTEIO), .events = WORN },
 	{ "hardware error", KEY(0x4), OTHER(1, EREMOTEIO), .events = WORN },
 
-	/* 5 illegal request: the unit has read the command and does not want it. */
+	/* 5 illegal request: the LUN received the command and rejected it. */
 	{ "protection information", ASC(0x5, 0x10), CALLER(EILSEQ) },
 	{ "LBA out of range", ASC(0x5, 0x21), CALLER(EREMOTEIO), .events = DSM_EVENT_CAPACITY },
 	{ "logical unit not supported", ASC(0x5, 0x25), .action = DSM_ACTION_LUN_GONE,
@@ -187,12 +187,12 @@ static const struct dsm_rule rules[] = {
 	{ "command sequence error", ASC(0x5, 0x2c), SAME(1, 0, CALLER, EREMOTEIO) },
 	{ "no room for a registration", CODE(0x5, 0x55, 0x04), CALLER(ENOSPC) },
 	{ "security", ASC(0x5, 0x74), CALLER(EACCES) },
-	/* Arrays of LSI's make: all but reads and writes is answered. */
+	/* LSI arrays: the non-owning controller executes everything except reads and writes. */
 	{ "another controller owns the unit", CODE(0x5, 0x94, 0x01), FAIL_PATH(0, EIO),
 	  .events = DSM_EVENT_NOT_OWNER },
 	{ "illegal request", KEY(0x5), CALLER(EREMOTEIO) },
 
-	/* 6 unit attention: the command was not carried out; it is told once, then gone. */
+	/* 6 unit attention: the command was not executed. Each is reported only once. */
 	{ "attention: asymmetric access state transition", CODE(0x6, 0x04, 0x0a), REFRESH,
 	  .events = DSM_EVENT_PG_REFRESH },
 	{ "attention: medium may have changed", ASC(0x6, 0x28), UNIT_ATTENTION,
@@ -222,7 +222,7 @@ static const struct dsm_rule rules[] = {
 	  .events = NOTE | DSM_EVENT_PG_REFRESH },
 	{ "attention: capacity changed", CODE(0x6, 0x2a, 0x09), UNIT_ATTENTION,
 	  .events = NOTE | DSM_EVENT_CAPACITY },
-	/* The mark that PREEMPT AND ABORT leaves on its victim. */
+	/* PREEMPT AND ABORT causes this on the preempted node. */
 	{ "attention: commands cleared", ASC(0x6, 0x2f), SAME(1, 0, RETRY_OTHER, EIO),
 	  .events = NOTE | DSM_EVENT_RESV_CHECK },
 	{ "attention: thin provisioning threshold", CODE(0x6, 0x38, 0x07), UNIT_ATTENTION,
@@ -235,7 +235,7 @@ static const struct dsm_rule rules[] = {
 	  .events = NOTE | DSM_EVENT_IDENT_FIRST },
 	{ "attention: device identifier changed", CODE(0x6, 0x3f, 0x05), UNIT_ATTENTION,
 	  .events = NOTE | DSM_EVENT_IDENT_FIRST },
-	/* Told to units that were there before, often about another: see DSM_EVENTS_DOUBT. */
+	/* Existing LUNs report this, often about another LUN: see DSM_EVENTS_REVALIDATE. */
 	{ "attention: reported LUNs changed", CODE(0x6, 0x3f, 0x0e), UNIT_ATTENTION,
 	  .events = NOTE | DSM_EVENT_LUNS },
 	{ "attention", KEY(0x6), UNIT_ATTENTION, .events = NOTE },
@@ -261,7 +261,7 @@ static const struct dsm_rule rules[] = {
 	{ "miscompare", KEY(0xe), CALLER(EREMOTEIO) },
 };
 
-/* A status that no standard has, or an end that nobody described. */
+/* The catch-all rule: a non-standard status, or an outcome that no rule covers. */
 static const struct dsm_rule unknown = { "unknown status", .commands = ANY,
 					 FAIL_PATH(POISON_RETRIES, EIO) };
 

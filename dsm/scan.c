@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The LUNs of a target. Source: SPC-4, "REPORT LUNS command". */
+/* LUN scan of a target. Source: SPC-4, "REPORT LUNS command". */
 #include <errno.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 
 #include "probe-judge.h"
 
-#define SCAN_COMMANDS_MAX 16 /* our limit */
+#define SCAN_COMMANDS_MAX 16 /* pathd's limit */
 
 _Static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_FEW) <= DSM_PROBE_DATA_MAX,
 	       "the first REPORT LUNS fits the buffer of a probe");
@@ -34,7 +34,7 @@ static int send_command(struct dsm_scan *scan, struct fault *fault)
 	return DSM_PROBE_SEND;
 }
 
-/* The numbers of one level that were met, a bit for each. */
+/* Bitmap of the single-level LUN numbers seen so far. */
 struct numbers {
 	uint64_t bits[(SCSI_LUN_NUMBER_MAX + 1) / 64];
 };
@@ -49,13 +49,15 @@ static bool is_new(struct numbers *met, uint32_t number)
 	return !found;
 }
 
-/* The target is asked through them, not for data. SAM-5, "Well known logical unit addressing". */
+/*
+ * Well-known LUNs provide target services, not data. SAM-5, "Well known logical unit addressing".
+ */
 static bool is_well_known(uint64_t lun)
 {
 	return lun >> 56 == 0xc1;
 }
 
-/* A number that is told twice, maybe in two forms, is one LUN: the first form counts. */
+/* A number that is reported twice, possibly in two encodings, is one LUN. Use the first. */
 static void choose(struct dsm_scan *scan, int count)
 {
 	struct numbers met = { 0 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * READ FULL STATUS: who is registered, through which ports. Source: SPC-4, "READ FULL STATUS
+ * Decoder for READ FULL STATUS: the registrations and their ports. Source: SPC-4, "READ FULL STATUS
  * service action", "TransportID identifiers".
  */
 #include <errno.h>
@@ -15,12 +15,12 @@
 #include "pathd/scsi-reserve.h"
 
 #define HEADER_BYTES 8
-#define DESCRIPTOR_BYTES 24   /* before its TransportID */
-#define TRANSPORT_ID_BYTES 24 /* the least, of every protocol */
+#define DESCRIPTOR_BYTES 24   /* without its TransportID */
+#define TRANSPORT_ID_BYTES 24 /* minimum length for every protocol */
 
 #define PROTOCOL_ISCSI 5
 
-/* Where a TransportID has what tells one port from another. */
+/* Format the port identifier of a non-iSCSI TransportID as hexadecimal. */
 static void hex_port(const uint8_t *id, struct scsi_pr_registration *out)
 {
 	static const struct {
@@ -44,7 +44,7 @@ static void hex_port(const uint8_t *id, struct scsi_pr_registration *out)
 		snprintf(out->initiator + 2 * i, 3, "%02x", id[first + i]);
 }
 
-/* "iqn.…,i,0x" and 12 digits: the initiator port; the name alone is the device. */
+/* Split an initiator port name, "iqn.…,i,0x" and 12 digits, into iSCSI name and ISID. */
 static void split_isid(struct scsi_pr_registration *out)
 {
 	static const char separator[] = ",i,0x";
@@ -87,7 +87,7 @@ static int read_transport_id(const uint8_t *id, size_t length, struct scsi_pr_re
 	out->initiator[text] = '\0';
 	if (id[0] >> 6 == 1)
 		split_isid(out);
-	/* International names stay as they are, so that they can be compared. */
+	/* Valid non-ASCII names are preserved, so that they can be compared. */
 	utf8_clean(out->initiator);
 	return 0;
 }
@@ -105,7 +105,9 @@ int scsi_pr_status_next(const uint8_t *data, size_t length, size_t *offset,
 	end = (size_t)get_be32(data + 4) + HEADER_BYTES;
 	if (at == end)
 		return 0;
-	/* What had no room is not the end: a key that is missing here may still be there. */
+	/*
+	 * Truncation is an error, not the end of the list: a missing key may still be registered.
+	 */
 	end = MIN_OF(end, length);
 	if (at > end || end - at < DESCRIPTOR_BYTES)
 		return -EPROTO;

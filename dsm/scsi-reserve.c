@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * PERSISTENT RESERVE IN and OUT, but for READ FULL STATUS. Source: SPC-4, "PERSISTENT RESERVE IN
+ * PERSISTENT RESERVE IN and OUT, except READ FULL STATUS. Source: SPC-4, "PERSISTENT RESERVE IN
  * command", "PERSISTENT RESERVE OUT command".
  */
 #include <errno.h>
@@ -92,7 +92,7 @@ int scsi_pr_keys_decode(const uint8_t *data, size_t length, struct scsi_pr_keys 
 
 	if (length < HEADER_BYTES)
 		return -EPROTO;
-	/* ADDITIONAL LENGTH tells of all keys, also of those that had no room. */
+	/* ADDITIONAL LENGTH covers all keys, including those that did not fit. */
 	out->generation = get_be32(data);
 	out->total = get_be32(data + 4) / 8;
 	came = (uint32_t)MIN_OF((length - HEADER_BYTES) / 8, (size_t)UINT32_MAX);
@@ -133,7 +133,7 @@ int scsi_pr_capabilities_decode(const uint8_t *data, size_t length,
 		.type_mask_valid = data[3] & 0x80,
 		.aptpl_active = data[3] & 0x01,
 	};
-	/* Bits 1, 3, 5, 6 and 7 of byte 4 are the types of these numbers; byte 5 has type 8. */
+	/* In byte 4, bit N stands for type N (1, 3, 5, 6, 7). Type 8 is in byte 5. */
 	if (out->type_mask_valid)
 		out->types = (uint16_t)((data[4] & 0xea) | (data[5] & 0x01) << 8);
 	return 0;

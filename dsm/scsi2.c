@@ -6,7 +6,7 @@
 #include "pathd/scsi-cdb.h"
 #include "pathd/scsi-sense.h"
 
-/* SPC-2; newer standards have given them up. */
+/* Opcodes from SPC-2; obsolete in later standards. */
 enum {
 	RESERVE_6 = 0x16,
 	RELEASE_6 = 0x17,
@@ -14,8 +14,8 @@ enum {
 	RELEASE_10 = 0x57,
 };
 
-#define FOR_OTHERS_6 0x1f  /* third party, its id, extent; the rest is a LUN of SCSI-2 */
-#define FOR_OTHERS_10 0x13 /* third party, long id, extent */
+#define FOR_OTHERS_6 0x1f  /* third party, its ID, extent; the other bits are the SCSI-2 LUN */
+#define FOR_OTHERS_10 0x13 /* third party, long ID, extent */
 
 bool dsm_scsi2_owns(const struct dsm_reservation_view *view)
 {
@@ -24,7 +24,7 @@ bool dsm_scsi2_owns(const struct dsm_reservation_view *view)
 	       view->reservation.key == view->record->key;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static enum dsm_scsi2_action answer(struct dsm_scsi2 *scsi2, enum scsi_status status)
 {
@@ -47,7 +47,7 @@ static enum dsm_scsi2_action answer_good(struct dsm_scsi2 *scsi2)
 	return answer(scsi2, SCSI_GOOD);
 }
 
-/* Why an order failed, in the words of SCSI-2. BUSY: nobody knows yet, so ask again. */
+/* Map a failed request to a SCSI status. BUSY means that the outcome is unknown: retry. */
 static enum dsm_scsi2_action answer_failure(struct dsm_scsi2 *scsi2, int result)
 {
 	switch (result) {
@@ -63,7 +63,7 @@ static enum dsm_scsi2_action answer_failure(struct dsm_scsi2 *scsi2, int result)
 	}
 }
 
-/* ---- orders ---- */
+/* ---- reservation requests ---- */
 
 static enum dsm_scsi2_action order(struct dsm_scsi2 *scsi2, enum dsm_scsi2_phase phase,
 				   enum dsm_reservation_verb verb)
@@ -73,7 +73,7 @@ static enum dsm_scsi2_action order(struct dsm_scsi2 *scsi2, enum dsm_scsi2_phase
 	return DSM_SCSI2_ORDER;
 }
 
-/* ->answer is given when no key of ours is left. */
+/* Unregister first. The prepared response is returned once our key is gone. */
 static enum dsm_scsi2_action leave(struct dsm_scsi2 *scsi2)
 {
 	return order(scsi2, DSM_SCSI2_LEAVING, DSM_RESERVATION_LEAVE);
@@ -82,10 +82,10 @@ static enum dsm_scsi2_action leave(struct dsm_scsi2 *scsi2)
 static enum dsm_scsi2_action on_looked(struct dsm_scsi2 *scsi2, int result,
 				       const struct dsm_reservation_view *view)
 {
-	/* A real SCSI-2 reservation: not even keys can be read. */
+	/* A real SCSI-2 reservation exists, which blocks even READ KEYS. */
 	if (view->state == DSM_RESERVATION_STATE_BLOCKED)
 		return answer(scsi2, SCSI_RESERVATION_CONFLICT);
-	/* Who lost the unit, or was never in, may ask for it. */
+	/* A node that was fenced or never registered may still try to reserve. */
 	if (result < 0 && result != -ENOKEY && result != -EKEYREVOKED)
 		return answer_failure(scsi2, result);
 	if (!view->reservation_known)
@@ -98,11 +98,11 @@ static enum dsm_scsi2_action on_looked(struct dsm_scsi2 *scsi2, int result,
 	}
 	if (scsi2->resetting && view->reservation.type == SCSI_PR_TYPE_NONE)
 		return answer_good(scsi2);
-	/* What all nodes hold together is no single owner's, and no reset's business. */
+	/* An all-registrants reservation has no single owner, and a reset does not break it. */
 	if (view->reservation.type != SCSI_PR_TYPE_NONE &&
 	    (!scsi2->resetting || view->reservation.key == 0))
 		return answer(scsi2, SCSI_RESERVATION_CONFLICT);
-	/* Also after the unit was taken from us: whoever asks for it now may have it. */
+	/* UNFENCE rather than JOIN, because a preempted node may reserve the LUN again. */
 	return order(scsi2, DSM_SCSI2_JOINING, DSM_RESERVATION_UNFENCE);
 }
 
@@ -147,7 +147,7 @@ static enum dsm_scsi2_action on_taken(struct dsm_scsi2 *scsi2, int result)
 
 static enum dsm_scsi2_action on_released(struct dsm_scsi2 *scsi2, int result)
 {
-	/* Still ours, as far as anybody knows; a key that left now could leave it stranded. */
+	/* This node may still be the holder, and unregistering now could strand the reservation. */
 	if (result == -ENODATA || result == -EIO || result == -EALREADY)
 		return answer(scsi2, SCSI_BUSY);
 	answer_good(scsi2);
@@ -158,7 +158,7 @@ static enum dsm_scsi2_action on_left(struct dsm_scsi2 *scsi2, int result)
 {
 	scsi2->owner = false;
 	scsi2->phase = DSM_SCSI2_IDLE;
-	/* Fenced: there is no key of ours either. */
+	/* If this node is fenced, its key is gone as well. */
 	return result < 0 && result != -EKEYREVOKED ? answer(scsi2, SCSI_BUSY) : DSM_SCSI2_ANSWER;
 }
 
@@ -184,7 +184,7 @@ enum dsm_scsi2_action dsm_scsi2_ended(struct dsm_scsi2 *scsi2, int result,
 	return answer(scsi2, SCSI_BUSY);
 }
 
-/* ---- from above ---- */
+/* ---- commands from the upper layer ---- */
 
 static bool is_for_others(const uint8_t *cdb)
 {
@@ -196,7 +196,7 @@ static bool hears_attentions(uint8_t opcode)
 	return opcode != SCSI_INQUIRY && opcode != SCSI_REPORT_LUNS && opcode != SCSI_REQUEST_SENSE;
 }
 
-/* Another node has reset the unit, or the unit has forgotten everything. */
+/* Whether another node has reset the LUN, or the LUN has lost all keys. */
 static bool has_lost(const struct dsm_scsi2 *scsi2, const struct dsm_reservation_view *view)
 {
 	return scsi2->owner && (view->state == DSM_RESERVATION_STATE_FENCED ||
@@ -206,10 +206,10 @@ static bool has_lost(const struct dsm_scsi2 *scsi2, const struct dsm_reservation
 static enum dsm_scsi2_action on_release(struct dsm_scsi2 *scsi2,
 					const struct dsm_reservation_view *view)
 {
-	/* After a restart: perhaps it is ours. */
+	/* After a restart, this node may be the holder without knowing it yet. */
 	if (view->record->intent == DSM_RESERVATION_IN && !view->reservation_known)
 		return answer(scsi2, SCSI_BUSY);
-	/* SPC-2: who has no reservation releases none, and that is no error. */
+	/* SPC-2: RELEASE from a non-holder has no effect and is not an error. */
 	return dsm_scsi2_owns(view) ? order(scsi2, DSM_SCSI2_RELEASING, DSM_RESERVATION_RELEASE)
 				    : answer(scsi2, SCSI_GOOD);
 }

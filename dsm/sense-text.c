@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Names for people. Source: SPC-4, "Sense key descriptions", annex "ASC and ASCQ assignments". */
+/* Sense data as text. Source: SPC-4, "Sense key descriptions", annex "ASC and ASCQ assignments". */
 #include <stdio.h>
 
 #include "base/array.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which port group is to have a unit, and through which path it is asked for. */
+/* Choose the target port group to activate, and the path on which to send the command. */
 #include "switch-internal.h"
 
 #define RANKS 8
@@ -70,7 +70,7 @@ static unsigned int rank(const struct dsm_switch_path *path)
 	return (path->marginal ? 4U : 0U) + (path->wanted ? 0U : 2U) + (path->preferred ? 0U : 1U);
 }
 
-/* A group that is unavailable is being worked on, or has no access to the data: it is no stand-in. */
+/* Only standby groups qualify. An unavailable group is in maintenance or cannot access the data. */
 static bool stands_by(const struct dsm_switch_path *path)
 {
 	return is_ready(path) && path->state == DSM_ALUA_STANDBY;
@@ -106,7 +106,7 @@ const struct dsm_switch_path *switch_way_to(const struct dsm_switch_view *view, 
 	return found;
 }
 
-/* Higher is better; 0: it is no home. */
+/* Higher is better; 0 if the path's group is not preferred. */
 static unsigned int homeliness(const struct dsm_switch_path *path)
 {
 	if (!path->wanted && !path->preferred)

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* switch-choose.c: questions about the paths of a view. NULL: there is no such path. */
+/* Queries on the paths of a view, in switch-choose.c. NULL means that no path matches. */
 #pragma once
 
 #include "pathd/dsm-switch.h"
 
-/** One that carries I/O; an optimized one before others. */
+/** Return a ready path in an active group, preferably an optimized one. */
 const struct dsm_switch_path *switch_active(const struct dsm_switch_view *view);
-/** Any path of the group, for its state. */
+/** Return any path of the group, from which to read the group's state. */
 const struct dsm_switch_path *switch_member(const struct dsm_switch_view *view, uint16_t group_id);
-/** Is one of the group ready? */
+/** Whether the group has a ready path. */
 bool switch_reaches(const struct dsm_switch_view *view, uint16_t group_id);
-/** Is there one that has come so far, or (@state) is ready and in that state? */
+/** Whether some path has the readiness @reach; whether some ready path is in ALUA @state. */
 bool switch_has_reach(const struct dsm_switch_view *view, enum dsm_switch_reach reach);
 bool switch_has_ready(const struct dsm_switch_view *view, enum dsm_alua_state state);
-/** Is one coming that may be active? */
+/** Whether a pending path is in a group that was last reported as active. */
 bool switch_expects(const struct dsm_switch_view *view);
-/** The best one that stands by, or after @failures the next best, in turns. */
+/** Return the best ready standby path. Each of the @failures rotates to the next best. */
 const struct dsm_switch_path *switch_stand_in(const struct dsm_switch_view *view,
 					      unsigned int failures);
-/** One to ask for its own group through. */
+/** Return a ready path of the group, preferably not marginal, on which to send the command. */
 const struct dsm_switch_path *switch_way_to(const struct dsm_switch_view *view, uint16_t group_id);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* When a port group is switched: what dsm-switch.h promises. */
+/* Explicit ALUA failover and failback decisions; see dsm-switch.h. */
 #include <assert.h>
 
 #include "base/array.h"
@@ -7,16 +7,16 @@
 #include "pathd/dsm-verdict.h"
 #include "switch-internal.h"
 
-#define POLL_MS 2000       /* a unit that moves by itself tells nobody who sends it nothing */
-#define SOON_MS 250        /* while I/O waits for something that is under way */
-#define ATTENTIONS_MAX 8   /* our limit: more in a row are a refusal */
-#define FAILBACK_DELAYS 5  /* so many of them the preferred group must have been back */
-#define FAILBACKS_MAX 3    /* our limit: attempts; I/O works where it is */
-#define DOUBLINGS_MAX 4U   /* of the pause after a failure */
-#define HELPED_MS 60000    /* our limit: a switch after which a path works so long ends a series */
-#define REST_MAX_MS 300000 /* our limit: by then the other group may have been mended */
-#define SERIES_FREE 2      /* our limit: failovers that no rest follows */
-#define SERIES_MAX 14      /* with so many failovers the shortest delay has got there */
+#define POLL_MS 2000       /* an implicit transition is reported only in response to a command */
+#define SOON_MS 250        /* poll interval while I/O waits for an operation in progress */
+#define ATTENTIONS_MAX 8   /* pathd's limit: consecutive unit attentions that fail an attempt */
+#define FAILBACK_DELAYS 5  /* the preferred group must be ready for this many times delay_ms */
+#define FAILBACKS_MAX 3    /* pathd's limit on failback attempts; I/O works without one */
+#define DOUBLINGS_MAX 4U   /* of the delay after a failure */
+#define HELPED_MS 60000    /* pathd's limit: a switch that works this long resets the series */
+#define REST_MAX_MS 300000 /* pathd's limit: the other group may have been repaired by then */
+#define SERIES_FREE 2      /* pathd's limit on failovers without a backoff */
+#define SERIES_MAX 14      /* enough for the smallest delay_ms to reach BACKOFF_MAX_MS */
 
 static void wake_at(struct dsm_switch *machine, uint64_t at_ms)
 {
@@ -24,7 +24,7 @@ static void wake_at(struct dsm_switch *machine, uint64_t at_ms)
 	machine->has_wake = true;
 }
 
-/* Now, if its time has come; the next one at @next_ms. */
+/* Request REPORT TARGET PORT GROUPS if it is due, and schedule the next by @next_ms. */
 static uint32_t look(struct dsm_switch *machine, uint64_t now_ms, uint64_t next_ms)
 {
 	const bool due = now_ms >= machine->look_ms;
@@ -34,7 +34,7 @@ static uint32_t look(struct dsm_switch *machine, uint64_t now_ms, uint64_t next_
 	return due ? DSM_SWITCH_DO_LOOK : 0;
 }
 
-/* ---- what has happened ---- */
+/* ---- updating the history ---- */
 
 static void observe_need(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
@@ -46,7 +46,9 @@ static void observe_need(struct dsm_switch *machine, const struct dsm_switch_vie
 		machine->attempt.again_ms = 0;
 		machine->yields = false;
 	}
-	/* Only who has had the unit until now: one that yields does not come back for it. */
+	/*
+	 * Reset only while this node is using the LUN. A node that has yielded does not try again.
+	 */
 	if (past->used && !past->in_need && view->now_ms - past->taken_ms >= DSM_SWITCH_CALM_MS)
 		past->takes = 0;
 	if (active) {
@@ -64,7 +66,7 @@ static void observe_need(struct dsm_switch *machine, const struct dsm_switch_vie
 	}
 }
 
-/* After an outage of all paths the active one may be a moment behind: the pauses begin anew. */
+/* After an outage of all paths, the active path may recover slightly later: restart the delay. */
 static void observe_stand_in(struct dsm_switch_past *past, const struct dsm_switch_view *view)
 {
 	const bool there = switch_has_ready(view, DSM_ALUA_STANDBY);
@@ -76,7 +78,7 @@ static void observe_stand_in(struct dsm_switch_past *past, const struct dsm_swit
 	past->stand_in = there;
 }
 
-/* Where somebody else has put the unit since, he has his reasons. */
+/* Do not fail back if the LUN has been moved again since; assume that was deliberate. */
 static void observe_home(struct dsm_switch_past *past, const struct dsm_switch_view *view)
 {
 	const struct dsm_switch_path *home = dsm_switch_home(view->paths, view->count);
@@ -92,7 +94,7 @@ static void observe_home(struct dsm_switch_past *past, const struct dsm_switch_v
 	past->home_ready = ready;
 }
 
-/* ---- the end of an attempt ---- */
+/* ---- completing an attempt ---- */
 
 static void extend_series(struct dsm_switch_series *series, enum dsm_switch_reason reason,
 			  uint64_t now_ms)
@@ -116,7 +118,7 @@ static uint32_t succeed(struct dsm_switch *machine, uint64_t now_ms)
 	attempt->phase = DSM_SWITCH_IDLE;
 	attempt->failures = 0;
 	attempt->attentions = 0;
-	past->need_ms = now_ms; /* its paths may have to tell their size first */
+	past->need_ms = now_ms; /* the paths may first have to be probed for the size */
 	if (attempt->reason == DSM_SWITCH_ORDER) {
 		machine->ordered = false;
 		past->takes = 0;
@@ -146,14 +148,14 @@ static uint32_t fail(struct dsm_switch *machine, const struct dsm_switch_view *v
 		machine->ordered = false;
 		return DSM_SWITCH_DO_FAILED;
 	}
-	/* It goes on counting, so that paths keep taking turns, and the pause stays long. */
+	/* Wrap instead of saturating, so that paths still rotate and the delay remains long. */
 	attempt->failures = attempt->failures < UINT8_MAX ? attempt->failures + 1U : DOUBLINGS_MAX;
 	if (attempt->reason == DSM_SWITCH_FAILBACK && attempt->failures >= FAILBACKS_MAX)
 		machine->past.moved = false;
 	return DSM_SWITCH_DO_FAILED;
 }
 
-/* What was lost with its connection may have been done: another path can tell, or this one when it is back. */
+/* A command lost with its connection may have been executed. Wait for a path to check that. */
 static bool is_out_of_reach(const struct dsm_switch_attempt *attempt, const struct dsm_switch_view *view)
 {
 	return !switch_reaches(view, attempt->group_id) &&
@@ -161,7 +163,7 @@ static bool is_out_of_reach(const struct dsm_switch_attempt *attempt, const stru
 		view->now_ms - attempt->answered_ms >= DSM_SWITCH_COMING_MS);
 }
 
-/* The unit's report has the word, whatever was answered: GOOD may come before the work is done. */
+/* The reported ALUA state decides, not the command's status: GOOD may precede the transition. */
 static uint32_t settle(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
 	struct dsm_switch_attempt *attempt = &machine->attempt;
@@ -185,9 +187,12 @@ static uint32_t settle(struct dsm_switch *machine, const struct dsm_switch_view 
 	return look(machine, view->now_ms, view->now_ms + SOON_MS);
 }
 
-/* ---- reasons for one ---- */
+/* ---- starting an attempt ---- */
 
-/* Not before @due_ms. @since_ms: so long it is wanted; a transition that never ends is none. */
+/*
+ * Start an attempt at @due_ms or later. A transition delays it for at most DSM_TRANSITION_MS after
+ * @since_ms, the time when the switch became necessary.
+ */
 static uint32_t attempt_at(struct dsm_switch *machine, const struct dsm_switch_view *view,
 			   enum dsm_switch_reason reason, const struct dsm_switch_path *path,
 			   uint64_t since_ms, uint64_t due_ms)
@@ -230,8 +235,9 @@ static uint32_t obey(struct dsm_switch *machine, const struct dsm_switch_view *v
 }
 
 /*
- * Each switch disturbs all hosts, so the unit gets @rests that double with each failover of a series.
- * They count from the last failover: a failback that was a mistake is undone without one.
+ * Every switch disturbs all hosts, so wait for @backoffs times a delay that doubles with each
+ * failover in a series. The wait starts at the last failover, so a mistaken failback is undone
+ * without it.
  */
 static uint64_t earliest_ms(const struct dsm_switch *machine, const struct dsm_switch_view *view,
 			    unsigned int rests)
@@ -245,7 +251,7 @@ static uint64_t earliest_ms(const struct dsm_switch *machine, const struct dsm_s
 	return MAX_OF(rested_ms, machine->attempt.again_ms);
 }
 
-/* A connection may be back in a moment, and a unit that can move by itself gets time for that. */
+/* Delay a failover: the connection may recover, or the LUN may fail over implicitly. */
 static uint64_t failover_due_ms(const struct dsm_switch *machine, const struct dsm_switch_view *view,
 				bool own_loss)
 {
@@ -266,7 +272,7 @@ static uint32_t fail_over(struct dsm_switch *machine, const struct dsm_switch_vi
 	const struct dsm_switch_past *past = &machine->past;
 	const bool own_loss = past->used && !switch_reaches(view, past->used_group);
 
-	/* Where no group is active, nobody is robbed. */
+	/* If no group is active, a switch takes the LUN from no other node. */
 	if (own_loss || past->takes < DSM_SWITCH_TAKES_MAX)
 		machine->yields = false;
 	else if (view->look && !view->look->transition)
@@ -326,7 +332,7 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
 		observe_home(&machine->past, view);
 		if (todo == 0)
 			todo = consider(machine, view);
-		else /* the caller reads of this attempt before there is another */
+		else /* let the caller read ->attempt before the next one starts */
 			wake_at(machine, view->now_ms);
 	}
 	if (todo & (DSM_SWITCH_DO_UNNEEDED | DSM_SWITCH_DO_GIVE_UP))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Texts of targets, made safe to show. */
+/* Sanitize strings from targets for display. */
 #include <string.h>
 
 #include "text.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Two looks at a unit. */
+/* Comparison of two probes of a LUN, and ALUA state names. */
 #include <string.h>
 
 #include "base/array.h"
@@ -35,7 +35,7 @@ static uint32_t compare_geometry(const struct dsm_geometry *a, const struct dsm_
 {
 	uint32_t changes = 0;
 
-	/* A standby port may keep the size to itself; that is no change. */
+	/* A standby port may not report the size. That is not a change. */
 	if (!a->capacity_blocks || !b->capacity_blocks)
 		return 0;
 	if (a->block_bytes != b->block_bytes)
@@ -112,7 +112,7 @@ void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *othe
 	limits->rotational = a.rotational || b->rotational;
 }
 
-/* A page of a unit that is not there (any more) has a peripheral qualifier. */
+/* A non-zero peripheral qualifier means that no LUN exists at this address. */
 static bool is_of_unit(const uint8_t *page, size_t length)
 {
 	return length == 0 || page[0] >> 5 == 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Size, mode header, and the LUNs of a target. */
+/* Decoders for READ CAPACITY, MODE SENSE and REPORT LUNS. */
 #include <errno.h>
 
 #include "base/bytes.h"

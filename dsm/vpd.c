@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Standard INQUIRY and vital product data. Each page's length field is clamped to what came, each
- * field is read only if it lies inside.
+ * Decoders for standard INQUIRY and VPD pages. A page's length field is clamped to the data
+ * received, and a field is read only if it is within that length.
  */
 #include <errno.h>
 
@@ -38,7 +38,7 @@ int scsi_vpd_page(const uint8_t *data, size_t length, uint8_t page, size_t *end)
 {
 	size_t said;
 
-	/* A target that ignores EVPD answers standard INQUIRY: byte 1 is then not the page. */
+	/* A target that ignores EVPD returns standard INQUIRY data, whose byte 1 does not match. */
 	if (length < 4 || data[1] != page)
 		return -EPROTO;
 	said = (size_t)get_be16(data + 2) + 4;

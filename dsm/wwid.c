@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The WWID as multipath-tools and udev write it: the designator type's digit, then hexadecimal or
- * text. Order: NAA 6, 5, 2, EUI-64, SCSI name, T10, NAA 3; the first of equals. Where
- * multipath-tools has nothing, we go on: UUID, MD5, vendor specific, then "S" with page 80h.
+ * Format the WWID as multipath-tools and udev do: the digit of the designator type, then
+ * hexadecimal or text. Priority: NAA 6, 5, 2, EUI-64, SCSI name, T10, NAA 3; the first designator
+ * wins a tie. If multipath-tools would find no WWID, pathd falls back to UUID, MD5, vendor
+ * specific, and finally "S" with the serial number of page 80h.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -78,7 +79,9 @@ static void put_hex(struct writer *writer, const uint8_t *bytes, size_t length)
 	}
 }
 
-/* Runs of blanks become one '_', none at the end; NUL ends; what does not print becomes '?'. */
+/*
+ * Stop at NUL. Replace each run of spaces with '_', except at the end, and non-printables with '?'.
+ */
 static void put_text(struct writer *writer, const uint8_t *bytes, size_t length)
 {
 	bool gap = false;
@@ -131,7 +134,7 @@ void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const ch
 		put(&writer, '1');
 		put_text(&writer, bytes, best->length);
 		break;
-	default: /* one hexadecimal digit of the type, then binary as hexadecimal */
+	default: /* the type as one hexadecimal digit, then the bytes in hexadecimal */
 		put(&writer, "0123456789abcdef"[best->type & 0x0f]);
 		put_hex(&writer, bytes, best->length);
 		break;

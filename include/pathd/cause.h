@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Causes of failures, as far as what helps differs. The negative errno of a fault is what code
- * decides by; its cause is for whoever has to do something: one row of one table has the word for
- * programs, the error of the interface, the exit status and the remedy.
+ * Failure causes, distinguished as far as they need different fixes. Code branches on the negative
+ * errno of a struct fault; the cause is for the user. One table maps each cause to a
+ * machine-readable name, a Varlink error, an exit status and a hint.
  */
 #pragma once
 
@@ -10,35 +10,35 @@
 
 #include "base/fault.h"
 
-/** For fault_because(). New ones have a row in pathd/control/cause-table.c. */
+/** Argument of fault_because(). Every value needs an entry in pathd/control/cause-table.c. */
 enum cause {
-	CAUSE_OF_CODE, /* the first row with the fault's errno */
+	CAUSE_OF_CODE, /* no specific cause: use the first entry with the error's errno */
 
-	/* The target's answer to a login. RFC 7143, 11.13.5. */
-	CAUSE_LOGIN_REFUSED,         /* 0x0200, and what has no meaning */
+	/* Login Response status codes. RFC 7143, 11.13.5. */
+	CAUSE_LOGIN_REFUSED,         /* 0x0200, and undefined codes */
 	CAUSE_LOGIN_UNAUTHENTICATED, /* 0x0201 */
 	CAUSE_LOGIN_NOT_ALLOWED,     /* 0x0202 */
 	CAUSE_LOGIN_NOT_FOUND,       /* 0x0203 */
 	CAUSE_LOGIN_REMOVED,         /* 0x0204 */
 	CAUSE_LOGIN_VERSION,         /* 0x0205 */
 	CAUSE_LOGIN_TOO_MANY,        /* 0x0206 */
-	CAUSE_LOGIN_PARAMETER,       /* 0x0207, 0x0209, 0x020b: it wants another kind of login */
+	CAUSE_LOGIN_PARAMETER,       /* 0x0207, 0x0209, 0x020b: another kind of login is required */
 	CAUSE_LOGIN_NO_SESSION,      /* 0x0208, 0x020a */
-	CAUSE_LOGIN_TARGET_ERROR,    /* 0x0300, and others of its class */
+	CAUSE_LOGIN_TARGET_ERROR,    /* 0x0300, and the rest of class 3 */
 	CAUSE_LOGIN_UNAVAILABLE,     /* 0x0301 */
 	CAUSE_LOGIN_NO_RESOURCES,    /* 0x0302 */
 
-	/* What we found before or during a login. */
+	/* Errors that pathd detects before or during a login. */
 	CAUSE_SECRET_MISSING,
 	CAUSE_TARGET_SECRET_MISSING,
 	CAUSE_TARGET_WITHOUT_CHAP,
 	CAUSE_TARGET_UNPROVEN,
 	CAUSE_CHAP_ALGORITHMS,
-	CAUSE_NO_INTERFACE,      /* that a session is bound to */
-	CAUSE_PART_OF_INTERFACE, /* of a bond or a bridge */
-	CAUSE_PORTALS_ELSEWHERE, /* none of the target's is meant for this host */
+	CAUSE_NO_INTERFACE,      /* the interface that a session is bound to is missing */
+	CAUSE_PART_OF_INTERFACE, /* the interface is a member of a bond or bridge */
+	CAUSE_PORTALS_ELSEWHERE, /* no portal of the target is usable from this host */
 	CAUSE_NO_ADDRESS,
-	CAUSE_DIGEST, /* insisted on, here or there */
+	CAUSE_DIGEST, /* one side requires a digest that the other does not accept */
 	CAUSE_IPSEC_NO_DAEMON,
 	CAUSE_IPSEC_KEY,
 	CAUSE_IPSEC_FAILED,
@@ -46,14 +46,14 @@ enum cause {
 	CAUSE_IPSEC_KERNEL,
 	CAUSE_IPSEC_REDIRECT,
 
-	CAUSE_BAD_CONFIGURATION, /* in its files */
+	CAUSE_BAD_CONFIGURATION, /* error in the configuration files */
 
-	/* Discovery: the portal stays on record. */
+	/* Discovery failed. The portal record is not deleted. */
 	CAUSE_DISCOVERY_REFUSED,
 	CAUSE_DISCOVERY_FAILED,
 	CAUSE_ISNS_FAILED,
 
-	/* What was named is not there, or is there already. */
+	/* The specified object does not exist. */
 	CAUSE_NO_PORTAL,
 	CAUSE_NO_ISNS_SERVER,
 	CAUSE_NO_TARGET,
@@ -63,16 +63,16 @@ enum cause {
 	CAUSE_NO_UNIT,
 	CAUSE_NO_DEVICE,
 
-	/* What was asked for would harm somebody. */
+	/* The operation was refused because it would disrupt a user or lose data. */
 	CAUSE_MAP_IN_USE,
-	CAUSE_DISK_IN_USE, /* otherwise than through a map */
+	CAUSE_DISK_IN_USE, /* the disk is used directly, bypassing the map */
 	CAUSE_LAST_SESSION,
-	CAUSE_STILL_USED, /* what no file says any more */
+	CAUSE_STILL_USED, /* the login is in use, but no longer in any configuration file */
 	CAUSE_LAST_PATH,
 	CAUSE_NEEDS_FORCE,
 	CAUSE_UNIT_THERE,
 
-	/* Usage. */
+	/* Usage errors. */
 	CAUSE_BAD_POLICY,
 	CAUSE_BAD_TARGET,
 	CAUSE_SET_ELSEWHERE,
@@ -81,7 +81,7 @@ enum cause {
 	CAUSE_OTHER_TRANSPORT,
 	CAUSE_NO_RESERVATIONS,
 
-	/* Rights and limits of clients of the daemon, and its state database. */
+	/* Daemon access, client permissions and limits, and state database errors. */
 	CAUSE_NO_DAEMON,
 	CAUSE_EARLY_DAEMON,
 	CAUSE_BAD_SOCKET,
@@ -97,7 +97,10 @@ enum cause {
 	CAUSE_COUNT,
 };
 
-/** Exit statuses of the verbs of `pathctl pr`, as pathctl(1) promises them; of others it is FAILED. */
+/**
+ * Exit statuses of the `pathctl pr` subcommands, as documented in pathctl(1). All other subcommands
+ * use CAUSE_STATUS_FAILED.
+ */
 enum cause_status {
 	CAUSE_STATUS_FAILED = 1,
 	CAUSE_STATUS_FENCED = 3,
@@ -110,17 +113,17 @@ enum cause_status {
 
 struct cause_row {
 	enum cause cause;
-	int code;           /* positive errno that has this row; valid with CAUSE_OF_CODE, 0: all others */
-	const char *name;   /* for programs, never changed: "login-not-allowed" */
-	const char *error;  /* of the interface org.pathd */
+	int code;           /* with CAUSE_OF_CODE: positive errno to match; 0 matches any */
+	const char *name;   /* stable machine-readable name: "login-not-allowed" */
+	const char *error;  /* error name in the Varlink interface org.pathd */
 	enum cause_status status;
-	const char *remedy; /* what the user can do */
+	const char *remedy; /* hint: what the user can do */
 };
 
-#define CAUSE_ROWS_MAX 96 /* of the table, for who counts by rows */
+#define CAUSE_ROWS_MAX 96 /* bound on the table size, for arrays indexed by entry */
 
-/** cause_row - of a fault; never NULL. */
+/** cause_row - return the table entry for @fault; never NULL. */
 const struct cause_row *cause_row(const struct fault *fault);
 
-/** cause_row_at - the table, for tests and documentation; NULL behind its end. */
+/** cause_row_at - return entry @index, or NULL beyond the last. For tests and documentation. */
 const struct cause_row *cause_row_at(size_t index);

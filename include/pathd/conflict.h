@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Who else on this machine manages disks: multipathd and iscsid.
+ * Detection of other disk managers on this host: multipathd and iscsid.
  *
- * Seen by running multipathd 0.9.4: a device-mapper device whose UUID begins with "mpath-" is its
- * own to it. It loads its table into such a map of ours, and takes queue_if_no_path away when it
- * ends; where its blacklist names the paths, it drops them and removes the map. It leaves a map of
- * another UUID alone if, besides, its blacklist names the paths. So the kernel plane does not start
- * beside a multipathd unless the administrator says so (beside-multipathd in pathd.conf: our maps
- * have another UUID then).
+ * Observed with multipathd 0.9.4: it treats every device-mapper device whose UUID starts with
+ * "mpath-" as its own. It loads its own table into such a map, and clears queue_if_no_path when it
+ * exits. If its blacklist matches the paths, it drops them and removes the map. It ignores a map
+ * only if the UUID has another prefix and its blacklist matches the paths. The kernel data plane
+ * therefore does not start alongside multipathd unless the administrator allows it
+ * (beside-multipathd in pathd.conf, which gives pathd's maps another UUID prefix).
  *
- * iscsid, whenever it is started, logs in anew every session of the kernel that has a creator;
- * ours have none, so both keep to their own. What it has, pathd does not take over while it runs.
+ * Each time iscsid starts, it logs in again every kernel session that has a creator. pathd's
+ * sessions have none, so each daemon manages only its own. pathd does not adopt iscsid's sessions
+ * while iscsid is running.
  *
- * Their sockets are never connected to: under socket activation that would start them.
+ * This module never connects to their sockets, because socket activation would start them.
  */
 #pragma once
 
@@ -23,57 +24,58 @@
 
 enum conflict_peer {
 	CONFLICT_ABSENT,
-	CONFLICT_WAITS, /* the service manager starts it as soon as somebody asks its socket */
+	CONFLICT_WAITS, /* not running, but socket activation would start it */
 	CONFLICT_RUNS,
 };
 
 struct conflict {
 	enum conflict_peer multipathd;
 	enum conflict_peer iscsid;
-	int multipathd_pid; /* valid while it runs; 0: not known */
-	int iscsid_pid;     /* the same */
-	bool replaced;      /* the program multipathd is pathd's own, see pathd-multipath(8) */
-	bool spares_iscsi;  /* multipath.conf keeps multipathd from disks of iSCSI sessions */
-	bool spares_all;    /* and from all other SCSI disks */
+	int multipathd_pid; /* valid while it runs; 0: unknown */
+	int iscsid_pid;     /* likewise */
+	bool replaced;      /* multipathd is pathd's replacement, see pathd-multipath(8) */
+	bool spares_iscsi;  /* multipath.conf blacklists iSCSI disks */
+	bool spares_all;    /* multipath.conf also blacklists all other SCSI disks */
 };
 
-/** Locked (fcntl) by pathd's own program that answers in multipathd's place, as long as it lives. */
+/** pathd's replacement for multipathd holds an fcntl lock on this file while it runs. */
 #define CONFLICT_OWN_LOCK "/run/pathd-multipathd.lock"
 
 /**
- * conflict_look - who is there now?
- * @root: "" for this machine; another root folder in tests
+ * conflict_detect - determine the current state of multipathd and iscsid.
+ * @root: "" for this host; another root directory in tests
  *
- * Reads /proc, the lock files in /run and /etc/multipath.conf. Blocks shortly. What cannot be read
- * counts as absent.
+ * Reads /proc, the lock files in /run and /etc/multipath.conf. May block briefly. Anything that
+ * cannot be read is treated as not present.
  */
 void conflict_look(const char *root, struct conflict *out);
 
 /**
- * conflict_refuse - may the kernel plane start?
- * @beside: the administrator says so
+ * conflict_refuse - check whether the kernel data plane may start.
+ * @beside: the administrator allows running alongside multipathd
  *
- * Returns 0; or -EBUSY when multipathd runs or waits and @beside is false: the fault has the
- * reason and the remedy.
+ * Returns 0, or -EBUSY if multipathd is running or socket-activated and @beside is false. @fault
+ * then contains the reason and a hint.
  */
 int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault);
 
 /**
- * conflict_warning - what is still dangerous where it was not refused.
- * @all_transports: disks of other transports than iSCSI are ours too
+ * conflict_warning - describe the risk that remains if conflict_refuse() allowed the start.
+ * @all_transports: pathd also manages disks of transports other than iSCSI
  *
- * Returns a sentence with the remedy, or NULL.
+ * Returns a sentence that includes a hint, or NULL.
  */
 const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports);
 
 #define CONFLICT_NEIGHBOURS 2
 
 /**
- * conflict_neighbours - who came after the daemon, and harms its maps.
- * @found: for multipathd and for Debian's open-iscsi.service: code 0, or -EBUSY with what it does and
- *	the remedy
+ * conflict_check_services - detect services that started after pathd and can damage its maps.
+ * @found: one entry each for multipathd and Debian's open-iscsi.service: code 0, or -EBUSY with a
+ *   description of the risk and a hint
  *
- * That service unmounts, when it is stopped, restarted or upgraded, whatever is on disks of iSCSI
- * sessions, whoever made these, and has multipath remove the maps. Blocks shortly.
+ * When open-iscsi.service is stopped, restarted or upgraded, it unmounts everything on iSCSI disks,
+ * regardless of which program created the sessions, and runs multipath to remove the maps. May
+ * block briefly.
  */
 void conflict_neighbours(const char *root, bool beside, struct fault found[CONFLICT_NEIGHBOURS]);

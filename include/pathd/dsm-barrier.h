@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The proof that all older writes to a unit are over. A target lets the same ISID in anew while
- * writes of the old session are still on their way to the disk (RFC 7143, 6.3.5, wants them ended).
- * A command with the ORDERED attribute begins after everything older has ended (SAM-5, "ORDERED
- * task attribute"): once a READ of that kind has been carried out, nothing old can land any more.
- * TEST UNIT READY and INQUIRY prove nothing, as targets let them pass what waits. Before it the unit
- * is asked who it is: LIO has proven all that with the login, and must get no such command. And its unit
- * attentions are taken, which such a command must not meet on tgt.
+ * Write drain for one LUN: confirm that all earlier writes have finished. "Barrier" here means an
+ * ORDERED read, not a cache flush.
  *
- * Events and actions are those of dsm-probe.h; the data of a read may be anything.
+ * A target may accept a new login with the same ISID while it is still executing writes of the old
+ * session, although RFC 7143, 6.3.5, requires it to terminate them. A command with the ORDERED
+ * attribute starts only after all older commands have completed (SAM-5, "ORDERED task attribute"),
+ * so once an ORDERED READ has been executed, no old write can reach the medium. TEST UNIT READY and
+ * INQUIRY are not sufficient, because targets let them bypass queued commands.
+ *
+ * Two SIMPLE commands precede the read. TEST UNIT READY clears unit attentions, because tgt can
+ * crash if an ORDERED command encounters one. INQUIRY detects LIO, which drains old commands during
+ * the login and must never receive an ORDERED command.
+ *
+ * Events and actions are those of dsm-probe.h. The data that the read returns is ignored.
  */
 #pragma once
 
@@ -17,27 +22,29 @@
 
 #include "pathd/dsm-probe.h"
 
-#define DSM_BARRIER_DATA_MAX 65536 /* the largest block that pathd serves */
-#define DSM_BARRIER_PAGE_BYTES 252 /* of what a unit says who it is: what counts comes first */
+#define DSM_BARRIER_DATA_MAX 65536 /* largest block size that pathd supports */
+#define DSM_BARRIER_PAGE_BYTES 252 /* of VPD page 83h; the relevant designators come first */
 
 struct dsm_barrier {
 	uint32_t block_bytes;
-	uint8_t step;                 /* private: which command it is that may prove it */
+	uint8_t step;                 /* private: the current command */
 	struct dsm_series series;
-	struct dsm_attempts attempts; /* of the current step */
-	bool ordered;                     /* the attribute of ->command; else SIMPLE */
-	struct dsm_probe_command command; /* ->timeout_ms is 0: it takes what old writes take */
+	struct dsm_attempts attempts; /* retry counters of the current step */
+	bool ordered;                     /* send ->command as ORDERED; false: SIMPLE */
+	/* ->timeout_ms is 0, because the command waits as long as the old writes take */
+	struct dsm_probe_command command;
 };
 
-/** @block_bytes: of the unit; 0: not known. Nothing to free, ever. */
+/** Initialize @barrier. @block_bytes is the LUN's block size, 0 if unknown. Nothing to free. */
 void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes);
 
 /**
- * dsm_barrier_handle - feed one event, learn what to do next.
- * @fault: written only on failure; says why this way leads to no proof
+ * dsm_barrier_handle - process one event and return the next action.
+ * @fault: written only on failure; explains why this path cannot confirm the drain
  *
- * Returns DSM_PROBE_SEND, _SLEEP, _IDLE, DSM_PROBE_DONE when it is proven, or a negative errno in
- * @fault: this port may not read (reserved, standby, …): another one, or time, must tell.
+ * Returns DSM_PROBE_SEND, _SLEEP, _IDLE, DSM_PROBE_DONE once the drain is confirmed, or the
+ * negative errno in @fault if this port cannot read (reserved, standby, …). The caller must then
+ * try another port or wait for a timeout.
  */
 int dsm_barrier_handle(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		       struct fault *fault);

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Which units pathd takes, and which map a unit's path belongs to.
- */
+/* Decide which LUNs pathd claims, and which map a path belongs to. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,57 +11,59 @@
 #include "pathd/dsm-unit.h"
 
 /**
- * One claim rule. Empty texts match everything. Vendor and product match as prefixes of the
- * INQUIRY texts without regard to case (as Microsoft's MPIO lists do); underscores are themselves.
+ * One claim rule. An empty string matches everything. Vendor and product are case-insensitive
+ * prefixes of the INQUIRY strings, as in Microsoft's MPIO lists. An underscore is a literal.
  */
 struct dsm_claim_rule {
 	char vendor[9];
 	char product[17];
-	char transport[8];  /* "iscsi", "fc", "sas", …; whole word */
-	bool exclude;       /* leave these units alone */
-	bool allow_weak_id; /* group them even by a weak identity */
+	char transport[8];  /* "iscsi", "fc", "sas", …; no prefix match */
+	bool exclude;       /* do not claim matching LUNs */
+	bool allow_weak_id; /* group their paths even if the device identifier is weak */
 };
 
 struct dsm_claim {
 	bool claimed;
 	bool allow_weak_id;
-	const struct dsm_claim_rule *rule; /* that decided; NULL: no rule matched */
+	const struct dsm_claim_rule *rule; /* the deciding rule; NULL: no rule matched */
 };
 
 /**
- * dsm_claim_unit - the most specific rule decides; among equals the later one.
- * Specific: product counts more than vendor, vendor more than transport. Without a matching rule
- * the unit is claimed if @rules has no including rule at all.
+ * dsm_claim_lun - decide whether pathd claims a LUN.
+ *
+ * The most specific matching rule wins; of equally specific rules, the last. Product is more
+ * specific than vendor, and vendor more than transport. If no rule matches, the LUN is claimed only
+ * if @rules contains no include rule.
  */
 struct dsm_claim dsm_claim_unit(const struct dsm_claim_rule *rules, size_t count,
 				const struct dsm_product *product, const char *transport);
 
 enum dsm_join {
-	DSM_JOIN_MEMBER,  /* its path belongs to this map */
-	DSM_JOIN_OTHER,   /* another unit: look at the next map */
-	DSM_JOIN_REFUSED, /* looks like this map's unit, but must not join: see fault */
-	DSM_JOIN_LOOKALIKE, /* another unit: what is equal, other storages may have, too */
+	DSM_JOIN_MEMBER,  /* the path belongs to this map */
+	DSM_JOIN_OTHER,   /* a different LUN: try the next map */
+	DSM_JOIN_REFUSED, /* appears to be this map's LUN, but must not join: see @fault */
+	DSM_JOIN_LOOKALIKE, /* same WWID, but not globally unique: a different LUN */
 };
 
 /**
- * dsm_group_join - does a path that shows @candidate belong to the map whose unit is @map?
- * @fault: written only for REFUSED: -EUCLEAN weak or contradictory identity, -EMEDIUMTYPE block
- *   size or product differs, -EFBIG capacity differs
+ * dsm_group_join - check whether a path to @candidate belongs to the map whose LUN is @map.
+ * @fault: written only for DSM_JOIN_REFUSED: -EUCLEAN if the device identifiers are weak or
+ *   contradictory, -EMEDIUMTYPE if block size or product differ, -EFBIG if the capacity differs
  */
 enum dsm_join dsm_group_join(const struct dsm_unit *map, const struct dsm_unit *candidate,
 			     bool allow_weak_id, struct fault *fault);
 
 /**
- * dsm_group_join_elsewhere - the same for a path of another storage than the map's. Only a designator
- * that is unique in the world makes it a member. @fault as above.
+ * dsm_group_join_other_array - like dsm_group_join(), for a path to an array other than the map's.
+ * The path is a member only if both have the same globally unique designator.
  */
 enum dsm_join dsm_group_join_elsewhere(const struct dsm_unit *map, const struct dsm_unit *candidate,
 				       struct fault *fault);
 
 /**
- * dsm_group_found - may a path that shows @unit found a map of its own?
+ * dsm_group_check_new_map - check whether a new map may be created for a path to @unit.
  *
- * Returns 0, or -ENODATA with @fault if the unit has no identity at all. A unit with a weak
- * identity may: its map then has one path unless @allow_weak_id of its claim lets others join.
+ * Returns 0, or -ENODATA in @fault if the LUN has no device identifier at all. A weak identifier is
+ * accepted, but the map then has only one path unless the claim sets allow_weak_id.
  */
 int dsm_group_found(const struct dsm_unit *unit, struct fault *fault);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Who a logical unit is: all its LU-associated designators (VPD 83h) and its serial number
- * (VPD 80h), and the one text made of them that users know: the WWID as multipath-tools writes it.
- * Source: SPC-4, "Device Identification VPD page"; the order and the text form follow
- * multipath-tools' parse_vpd_pg83(), so that names in existing configurations stay true.
+ * Device identification of a logical unit: its LU-associated designators (VPD page 83h), its serial
+ * number (VPD page 80h), and the WWID derived from them.
+ * Source: SPC-4, "Device Identification VPD page". The designator priority and the WWID format
+ * follow parse_vpd_pg83() in multipath-tools, so that WWIDs in existing configurations remain
+ * valid.
  */
 #pragma once
 
@@ -11,10 +12,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define DSM_WWID_SIZE 264        /* with NUL: prefix digit + 255 bytes and some */
-#define DSM_SERIAL_SIZE 64       /* with NUL; longer serials are cut (our limit) */
-#define DSM_DESIGNATORS_MAX 12   /* our limit; further ones are ignored and flagged */
-#define DSM_DESIGNATOR_BYTES 400 /* our limit of their lengths together */
+#define DSM_WWID_SIZE 264        /* prefix digit, 255 bytes, NUL and some margin */
+#define DSM_SERIAL_SIZE 64       /* with NUL; pathd truncates longer serial numbers */
+#define DSM_DESIGNATORS_MAX 12   /* pathd's limit; more are ignored and set ->incomplete */
+#define DSM_DESIGNATOR_BYTES 400 /* pathd's limit on their total length */
 
 /** Designator types. SPC-4, "DESIGNATOR TYPE field". */
 enum dsm_designator_type {
@@ -34,79 +35,81 @@ struct dsm_designator {
 	uint8_t type;    /* enum dsm_designator_type */
 	uint8_t code_set; /* 1 binary, 2 ASCII, 3 UTF-8 */
 	uint8_t length;  /* bytes, 1 .. 255 */
-	uint16_t offset; /* into dsm_identity.bytes */
+	uint16_t offset; /* offset into dsm_identity.bytes */
 };
 
-/** Why an identity is too weak to put two paths together. */
+/** Why a device identifier is too weak to group two paths. */
 enum dsm_identity_weakness {
 	DSM_IDENTITY_STRONG,
 	DSM_IDENTITY_NONE,        /* no designator and no serial number */
 	DSM_IDENTITY_LOCAL_NAA,   /* only NAA 3, locally assigned */
 	DSM_IDENTITY_VENDOR_ONLY, /* only a vendor specific designator */
-	DSM_IDENTITY_SHORT_T10,   /* only a T10 designator without anything behind the vendor */
+	DSM_IDENTITY_SHORT_T10,   /* only a T10 designator with nothing after the vendor */
 	DSM_IDENTITY_BLANK,       /* all zeroes, all ones, all '0' */
 	DSM_IDENTITY_SERIAL_ONLY, /* only VPD 80h */
 };
 
 struct dsm_identity {
-	char wwid[DSM_WWID_SIZE];     /* NUL-terminated; "" when there is nothing at all */
-	char serial[DSM_SERIAL_SIZE]; /* VPD 80h, trimmed; "" when absent */
+	char wwid[DSM_WWID_SIZE];     /* NUL-terminated; "" without any identifier */
+	char serial[DSM_SERIAL_SIZE]; /* VPD 80h, trimmed; "" if not reported */
 	enum dsm_identity_weakness weakness;
-	bool worldwide;  /* no other storage has this WWID, as far as it tells */
-	bool incomplete; /* page damaged or beyond our limits: some designators are missing */
-	uint8_t count;   /* of designators, LU-associated, in page order */
+	bool worldwide;  /* the WWID appears to be globally unique */
+	bool incomplete; /* designators are missing: page malformed or over the limits */
+	uint8_t count;   /* number of LU-associated designators, stored in page order */
 	struct dsm_designator designators[DSM_DESIGNATORS_MAX];
 	uint8_t bytes[DSM_DESIGNATOR_BYTES];
 };
 
 /**
- * dsm_identity_decode - build an identity from what the unit answered.
- * @page_83: whole VPD page 83h with its header; NULL with length 0 when the unit has none
- * @page_80: the same for page 80h
- * @vendor, @product: trimmed texts of standard INQUIRY, used only for the page 80h fallback
- * @out: written whole
+ * dsm_identity_decode - decode the device identifiers of a LUN from its VPD pages.
+ * @page_83: the whole VPD page 83h with its header; NULL with length 0 if the LUN has none
+ * @page_80: likewise for page 80h
+ * @vendor, @product: trimmed standard INQUIRY strings, used only for a WWID based on page 80h
+ * @out: always completely written
  *
- * Returns 0, or -ENODATA when there is neither a designator nor a serial number (@out then has
- * weakness NONE and wwid ""). Hostile lengths only make it ->incomplete.
+ * Returns 0, or -ENODATA if there is neither a designator nor a serial number (@out then has
+ * weakness NONE and an empty wwid). Invalid lengths in the page only set ->incomplete.
  */
 int dsm_identity_decode(const uint8_t *page_83, size_t page_83_length, const uint8_t *page_80,
 			size_t page_80_length, const char *vendor, const char *product,
 			struct dsm_identity *out);
 
 enum dsm_identity_match {
-	DSM_IDENTITY_SAME,      /* one logical unit */
-	DSM_IDENTITY_DIFFERENT, /* two logical units */
-	DSM_IDENTITY_REFUSED,   /* cannot be told: never group, never reinstate; see the reason */
+	DSM_IDENTITY_SAME,      /* the same logical unit */
+	DSM_IDENTITY_DIFFERENT, /* different logical units */
+	DSM_IDENTITY_REFUSED,   /* undecidable: never group or reinstate; see the reason */
 };
 
 /** Why a comparison was refused. */
 enum dsm_identity_reason {
 	DSM_IDENTITY_REASON_NONE,
-	DSM_IDENTITY_REASON_WEAK,            /* equal, but only by something weak */
-	DSM_IDENTITY_REASON_DESIGNATOR,      /* some designator types equal, others differ */
+	DSM_IDENTITY_REASON_WEAK,            /* equal, but only in weak identifiers */
+	DSM_IDENTITY_REASON_DESIGNATOR,      /* some designator types match, some differ */
 	DSM_IDENTITY_REASON_SERIAL,          /* designators equal, serial numbers differ */
 };
 
 /**
- * dsm_identity_compare - are @a and @b one logical unit?
- * @allow_weak: the administrator's word that weak identities of these units may be trusted
+ * dsm_identity_compare - determine whether @a and @b identify the same logical unit.
+ * @allow_weak: the administrator has declared weak identifiers of these LUNs trustworthy
  * @reason: optional; always written
  *
- * SAME needs every designator type that both have to be equal and at least one of them (or, with
- * @allow_weak, the serial) to be strong. Symmetric.
+ * DSM_IDENTITY_SAME requires that every designator type present in both is equal, and that at least
+ * one equal designator is strong. With @allow_weak, an equal weak designator or serial number is
+ * enough. The comparison is symmetric.
  */
 enum dsm_identity_match dsm_identity_compare(const struct dsm_identity *a,
 					     const struct dsm_identity *b, bool allow_weak,
 					     enum dsm_identity_reason *reason);
 
 /**
- * dsm_identity_worldwide_equal - have both a designator that is unique in the world, and the same?
- * Others are unique in one storage only: a company id of 0 with a counter behind it, a vendor's name
- * with a serial number that many are sold with, whatever is assigned locally.
+ * dsm_identity_worldwide_equal - check whether @a and @b share a globally unique designator.
+ *
+ * Some designators are unique only within one array: an IEEE OUI of 0 followed by a counter, a
+ * vendor name with a serial number that many devices ship with, and anything locally assigned.
  */
 bool dsm_identity_worldwide_equal(const struct dsm_identity *a, const struct dsm_identity *b);
 
-/** A clause for people, "its only designator is vendor specific", …; static, never NULL. */
+/** Return a static description such as "its only designator is vendor specific"; never NULL. */
 const char *dsm_identity_weakness_text(enum dsm_identity_weakness weakness);
-/** The same for what decided a comparison. */
+/** Return a static description of why a comparison was refused; never NULL. */
 const char *dsm_identity_reason_text(enum dsm_identity_reason reason);

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Do two paths lead to the same unit? Any target can show any identity, and a clone has the same data. But
- * what is registered through one path is seen through the other only where both reach one unit. So a mark, a
- * reservation key that no node has, is registered through the path that is new, looked for through one that
- * is known, and taken back. Nothing is ever reserved.
+ * Verify that two paths reach the same LUN. A target can report any WWID, and a clone has the same
+ * data, but a key registered through one path is visible through the other only if both reach the
+ * same LUN. So this module registers a temporary probe key, which no node uses, through the new
+ * path, searches for it through a known path, and unregisters it. It never creates a reservation.
  *
- * Where others have keys nothing is registered. Where this node has its own, it is enough that the new path
- * shows that the known one has it: READ FULL STATUS names the port, which logs in to one target only. A
- * key by itself may be left of a time when this node used the other unit.
+ * If other nodes have keys on the LUN, nothing is registered. If this node has its own key there,
+ * it is enough that READ FULL STATUS through the new path lists that key on the known path's
+ * initiator port, because that port logs in to only one target. The key alone would not be enough:
+ * it may be left over from a time when this node used the other LUN.
  *
- * A mark whose daemon or connection ended too early stays: the next one of the same host removes it, or the
- * node's key takes its place.
- * Against who passes everything on to the true unit but some data, only mutual CHAP helps.
+ * A probe key remains registered if the daemon exits or the connection fails too early. The next
+ * probe from the same host removes it, or the node's own key replaces it.
+ *
+ * This check cannot detect a man in the middle that forwards everything except some data to the
+ * real LUN. Only mutual CHAP protects against that.
  *
  * Events and actions are those of dsm-probe.h.
  * Source: SPC-4, "Persistent reservations model".
@@ -24,42 +27,46 @@
 #include "pathd/dsm-probe.h"
 #include "pathd/dsm-reservation.h"
 
-#define DSM_MARK_GHOSTS_MAX 8 /* our limit: so many marks of before are removed at once */
+#define DSM_MARK_GHOSTS_MAX 8 /* pathd's limit on stale probe keys removed per run */
 
 struct dsm_mark_config {
-	uint32_t host;         /* as reservation_mark() */
-	uint32_t known, fresh; /* ids of the two paths, for ->command */
-	uint64_t key;          /* that this node has where the unit is protected; 0: none */
-	char initiator[SCSI_PR_INITIATOR_SIZE]; /* the port of the known path, as READ FULL STATUS */
-	uint8_t isid[6];                        /* names it; "": it has no such name */
+	uint32_t host;         /* see reservation_probe_key() */
+	uint32_t known, fresh; /* IDs of the known and the new path, for ->command */
+	uint64_t key;          /* this node's reservation key; 0: none */
+	/*
+	 * The known path's initiator port as READ FULL STATUS reports it; "" if it has no such
+	 * name.
+	 */
+	char initiator[SCSI_PR_INITIATOR_SIZE];
+	uint8_t isid[6];                        /* ISID of that port */
 };
 
 struct dsm_mark {
 	struct dsm_mark_config config;
 	struct dsm_series series;
-	struct dsm_attempts attempts; /* of the current step */
-	uint8_t step;                 /* private, as all below but ->command */
+	struct dsm_attempts attempts; /* retry counters of the current step */
+	uint8_t step;                 /* private, like all below except ->command */
 	uint8_t looks, removals;
-	uint64_t key;                 /* the mark */
+	uint64_t key;                 /* the probe key */
 	uint64_t ghosts[DSM_MARK_GHOSTS_MAX];
 	uint8_t ghost_count, ghost;
-	struct fault found;           /* what will be told when the mark is gone; code 0: the same unit */
-	struct dsm_reservation_command command; /* ->path_id says through which path */
+	struct fault found; /* result to return after the probe key is removed; code 0: same LUN */
+	struct dsm_reservation_command command; /* send it on ->path_id */
 };
 
-/** @config is copied. Nothing to free, ever. */
+/** Initialize @mark. @config is copied. Nothing to free. */
 void dsm_mark_init(struct dsm_mark *mark, const struct dsm_mark_config *config);
 
 /**
- * dsm_mark_handle - feed one event, learn what to do next.
+ * dsm_probe_key_handle - process one event and return the next action.
  * @fault: written only on failure
  *
- * Returns DSM_PROBE_SEND, _SLEEP, _IDLE, DSM_PROBE_DONE when it is the same unit, or a negative errno in
- * @fault:
- *   -EXDEV       the key is not seen: another unit, or controllers that do not share keys
- *   -EOPNOTSUPP  the unit cannot tell: it has no persistent reservations, or not what is needed of them
- *   -EBUSY       others have keys there, or reserved it
- *   -EAGAIN      this node has a key there, and not yet on the known path
- *   all others   a path did not answer well: nothing is known
+ * Returns DSM_PROBE_SEND, _SLEEP, _IDLE, DSM_PROBE_DONE if both paths reach the same LUN, or the
+ * negative errno in @fault:
+ *   -EXDEV       key not visible: a different LUN, or controllers that do not share keys
+ *   -EOPNOTSUPP  the LUN lacks persistent reservations, or a required feature of them
+ *   -EBUSY       other initiators have registered keys or reserved the LUN
+ *   -EAGAIN      this node has a key on the LUN, but not yet on the known path
+ *   any other    a command failed on one of the paths: the result is unknown
  */
 int dsm_mark_handle(struct dsm_mark *mark, const struct dsm_probe_event *event, struct fault *fault);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The life of a path (one LUN on one session): when it is probed, checked, admitted to I/O, failed,
- * held back. Events in, a mask of things to do out; the manager does them and logs the reason.
+ * State machine of a path (one LUN on one session). It decides when the path is probed, checked,
+ * enabled for I/O, failed or declared marginal. Each event returns a mask of actions, which the
+ * manager performs and logs.
  *
- * A path carries I/O only while dsm_path_in_service() says so, and only on ->nexus.
- * Time comes with each event; sleep until ->wake_ms (if ->has_wake) and send TICK.
+ * A path may handle I/O only while dsm_path_in_service() is true, and only on ->nexus. Each event
+ * carries the current time. If ->has_wake is set, the caller sends DSM_PATH_TICK at ->wake_ms.
  */
 #pragma once
 
@@ -15,86 +16,87 @@
 #include "pathd/dsm-verdict.h"
 
 enum dsm_path_state {
-	DSM_PATH_DOWN,         /* no session nexus */
-	DSM_PATH_PROBING,      /* bring-up runs on this nexus; not yet known who it is */
-	DSM_PATH_VERIFYING,    /* identity known on this nexus, a check runs before it may return */
-	DSM_PATH_USABLE,       /* carries I/O */
-	DSM_PATH_STANDBY,      /* in service as ghost: answers, but its port group takes no I/O */
-	DSM_PATH_MARGINAL,     /* works, but held back; in service if nothing else is */
-	DSM_PATH_FAILED,       /* nexus up, but it may carry no I/O; checked again at wake_ms */
-	DSM_PATH_ADMIN_FAILED, /* by the administrator's word; survives reconnects */
-	DSM_PATH_REMOVED,      /* over: free the object; a LUN that is there later is a new path */
+	DSM_PATH_DOWN,         /* the session is not connected */
+	DSM_PATH_PROBING,      /* being probed on this nexus; LUN not yet identified */
+	DSM_PATH_VERIFYING,    /* LUN identified on this nexus; checked before reuse */
+	DSM_PATH_USABLE,       /* handles I/O */
+	DSM_PATH_STANDBY,      /* in service as a ghost path: responds, but accepts no I/O */
+	DSM_PATH_MARGINAL,     /* works, but is in service only if no other path is */
+	DSM_PATH_FAILED,       /* connected, but unusable; checked again at wake_ms */
+	DSM_PATH_ADMIN_FAILED, /* failed by the administrator; survives reconnects */
+	DSM_PATH_REMOVED,      /* final: free it; a LUN that reappears gets a new path */
 };
 
-/** Why it is in its state; for people and events. */
+/** Why a path is in its state. Used in messages and events. */
 enum dsm_path_reason {
-	DSM_PATH_REASON_NONE,             /* usable, nothing to tell */
-	DSM_PATH_REASON_NEW,              /* never had a nexus */
-	DSM_PATH_REASON_NEXUS_LOST,       /* session lost its connection */
-	DSM_PATH_REASON_CONNECTED,        /* new nexus, bring-up needed */
-	DSM_PATH_REASON_IDENTITY_CHECK,   /* target hinted that the unit may be another one */
-	DSM_PATH_REASON_PROBE_FAILED,     /* bring-up ended with an error, see ->error */
-	DSM_PATH_REASON_IO_FAILED,        /* a command's end said so, see ->rule */
-	DSM_PATH_REASON_CHECK_FAILED,     /* periodic or return check failed, see ->rule */
-	DSM_PATH_REASON_LUN_GONE,         /* this path does not map the LUN any more */
+	DSM_PATH_REASON_NONE,             /* usable */
+	DSM_PATH_REASON_NEW,              /* never connected */
+	DSM_PATH_REASON_NEXUS_LOST,       /* the session lost its connection */
+	DSM_PATH_REASON_CONNECTED,        /* new nexus; must be probed */
+	DSM_PATH_REASON_IDENTITY_CHECK,   /* the target reported that the LUN may have changed */
+	DSM_PATH_REASON_PROBE_FAILED,     /* see ->error */
+	DSM_PATH_REASON_IO_FAILED,        /* an I/O command failed, see ->rule */
+	DSM_PATH_REASON_CHECK_FAILED,     /* periodic or recovery check failed, see ->rule */
+	DSM_PATH_REASON_LUN_GONE,         /* the LUN is no longer mapped on this path */
 	DSM_PATH_REASON_GROUP_STANDBY,
 	DSM_PATH_REASON_GROUP_UNAVAILABLE, /* ALUA unavailable or offline */
 	DSM_PATH_REASON_GROUP_TRANSITION,
-	DSM_PATH_REASON_NOT_OWNER,        /* STANDBY: reads and writes are refused, see ->not_owner */
-	DSM_PATH_REASON_FLAPPING,         /* failed too often in the window */
-	DSM_PATH_REASON_ERROR_RATE,       /* too many counted errors in the window */
+	DSM_PATH_REASON_NOT_OWNER,        /* STANDBY: I/O is refused, see ->not_owner */
+	DSM_PATH_REASON_FLAPPING,         /* too many failures in marginal_window_ms */
+	DSM_PATH_REASON_ERROR_RATE,       /* too many errors in marginal_window_ms */
 	DSM_PATH_REASON_ADMIN,
-	DSM_PATH_REASON_IDENTITY_CHANGED, /* REMOVED: another unit answers here */
+	DSM_PATH_REASON_IDENTITY_CHANGED, /* REMOVED: the LUN's WWID changed */
 	DSM_PATH_REASON_BLOCK_SIZE_CHANGED, /* REMOVED */
 	DSM_PATH_REASON_SESSION_REMOVED,  /* REMOVED: logout or LUN deleted from the session */
 };
 
 struct dsm_path_config {
-	uint32_t verify_period_ms;      /* check of a usable path; default 5000; valid if verify */
-	uint32_t retry_first_ms;        /* first check of a failed path; default 250 */
-	uint32_t retry_max_ms;          /* back-off doubles up to this; default 5000 */
-	uint32_t transition_poll_ms;    /* while its group is in transition; default 2000 */
-	uint32_t marginal_window_ms;    /* default 60000 */
-	uint32_t marginal_hold_ms;      /* default 60000 */
-	uint16_t marginal_errors;       /* counted errors in it that hold it back; default 50 */
-	uint8_t marginal_failures;      /* failures in it; default 5; 1 .. DSM_PATH_FAILURES_MAX */
-	bool verify;                    /* default true */
-	bool marginal;                  /* default true; false: never hold back */
+	uint32_t verify_period_ms;      /* check interval if ->verify is set; default 5000 */
+	uint32_t retry_first_ms;        /* delay before rechecking a failed path; default 250 */
+	uint32_t retry_max_ms;          /* that delay doubles up to this; default 5000 */
+	uint32_t transition_poll_ms;    /* poll interval in an ALUA transition; default 2000 */
+	uint32_t marginal_window_ms;    /* window for the two limits below; default 60000 */
+	uint32_t marginal_hold_ms;      /* how long a path stays marginal; default 60000 */
+	uint16_t marginal_errors;       /* errors that cause MARGINAL; default 50 */
+	/* Failures that cause MARGINAL: 1 .. DSM_PATH_FAILURES_MAX, default 5. */
+	uint8_t marginal_failures;
+	bool verify;                    /* check periodically; default true */
+	bool marginal;                  /* false: never declare marginal; default true */
 };
 #define DSM_PATH_FAILURES_MAX 16
 
 extern const struct dsm_path_config dsm_path_defaults;
 
 struct dsm_path {
-	const struct dsm_path_config *config; /* of the daemon or the map; outlives the path */
+	const struct dsm_path_config *config; /* global or per map; must outlive the path */
 	enum dsm_path_state state;
 	enum dsm_path_reason reason;
-	int error;                     /* positive errno behind PROBE_FAILED; else 0 */
-	const struct dsm_rule *rule;   /* behind IO_FAILED, CHECK_FAILED; else NULL */
-	uint64_t since_ms;             /* of state */
+	int error;                     /* positive errno for PROBE_FAILED, otherwise 0 */
+	const struct dsm_rule *rule;   /* for IO_FAILED and CHECK_FAILED, otherwise NULL */
+	uint64_t since_ms;             /* time of the last state change */
 	bool has_wake;
-	uint64_t wake_ms;              /* earliest thing to do; valid if has_wake */
-	uint32_t slack_ms;             /* it may be done that much later, with other paths' */
+	uint64_t wake_ms;              /* earliest timer; valid if has_wake */
+	uint32_t slack_ms;             /* allowed delay, to batch it with other paths */
 	bool nexus_up;
 	uint32_t nexus;                /* valid if nexus_up */
-	bool has_unit;                 /* ->unit is valid: it was probed at least once */
+	bool has_unit;                 /* ->unit is valid: probed at least once */
 	bool verified;                 /* ->unit was confirmed on this nexus */
-	bool probe_out, check_out;     /* asked for, answer outstanding */
-	bool probe_again;              /* an identity hint came while a probe was out */
+	bool probe_out, check_out;     /* requested; the result is outstanding */
+	bool probe_again;              /* the LUN may have changed during the probe */
 	bool admin_failed;
-	bool not_owner;                /* the unit is another controller's, until a read is answered */
-	bool last_resort;              /* MARGINAL, but in service because no other path is */
-	uint32_t retry_ms;             /* back-off of the next check */
-	bool suspect;                  /* a command had trouble: a good check republishes it */
-	enum dsm_path_state logged_state;   /* private: what the last DO_LOG was about */
+	bool not_owner; /* another controller owns the LUN; cleared by a successful read */
+	bool last_resort;              /* MARGINAL, but in service as no other path is usable */
+	uint32_t retry_ms;             /* backoff before the next check */
+	bool suspect;                  /* a command failed; republish after a good check */
+	enum dsm_path_state logged_state;   /* private: as of the last DO_LOG */
 	enum dsm_path_reason logged_reason; /* private */
-	uint64_t probed_ms;            /* private: when the last probe was asked for */
+	uint64_t probed_ms;            /* private: when the last probe was requested */
 	uint64_t verify_at_ms, retry_at_ms, release_at_ms, probe_at_ms; /* private; see ->timers */
-	uint8_t timers;                /* private: mask of valid timers */
+	uint8_t timers;                /* private: mask of running timers */
 	uint8_t failure_count;         /* valid entries in failures_ms */
 	uint64_t failures_ms[DSM_PATH_FAILURES_MAX]; /* most recent last */
 	uint64_t errors_since_ms;
-	uint32_t errors;               /* counted since errors_since_ms */
+	uint32_t errors;               /* errors since errors_since_ms */
 	struct dsm_unit unit;
 };
 
@@ -103,13 +105,14 @@ enum dsm_path_event_kind {
 	DSM_PATH_NEXUS_DOWN,
 	DSM_PATH_PROBE_DONE,      /* ->unit, ->nexus */
 	DSM_PATH_PROBE_FAILED,    /* ->error, ->nexus */
-	DSM_PATH_CHECK_RESULT,    /* ->rule (NULL: GOOD) as classified for PROBE, ->other_unit, ->nexus */
-	DSM_PATH_VERDICT,         /* a command ended: ->rule, ->path_failed, ->nexus */
-	DSM_PATH_ALUA,            /* RTPG told: ->port */
-	DSM_PATH_IDENTITY_HINT,   /* re-read the identity; ->before_io gates the path meanwhile */
-	DSM_PATH_ASK,             /* check it now, if it is in service */
+	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_unit, ->nexus */
+	DSM_PATH_CHECK_RESULT,
+	DSM_PATH_VERDICT,         /* a command completed: ->rule, ->path_failed, ->nexus */
+	DSM_PATH_ALUA,            /* new RTPG data: ->port */
+	DSM_PATH_IDENTITY_HINT,   /* reread the WWID; ->before_io stops I/O meanwhile */
+	DSM_PATH_ASK,             /* check the path now if it is in service */
 	DSM_PATH_ADMIN_FAIL,
-	DSM_PATH_ADMIN_REINSTATE, /* also releases a marginal path */
+	DSM_PATH_ADMIN_REINSTATE, /* also clears the marginal state */
 	DSM_PATH_OTHERS_CHANGED,  /* ->other_usable of the map changed */
 	DSM_PATH_TICK,
 	DSM_PATH_REMOVE,
@@ -118,58 +121,63 @@ enum dsm_path_event_kind {
 struct dsm_path_event {
 	enum dsm_path_event_kind kind;
 	uint64_t now_ms;
-	unsigned int other_usable;    /* other paths of the map in state USABLE; for every kind */
-	uint32_t nexus;               /* answers from an older nexus are ignored */
+	unsigned int other_usable;    /* other USABLE paths of the map; set in every event */
+	uint32_t nexus;               /* results from an older nexus are ignored */
 	const struct dsm_unit *unit;
 	const struct dsm_port *port;
 	const struct dsm_rule *rule;
 	int error;                    /* positive errno */
-	bool path_failed;             /* VERDICT: the plane took the path out by itself */
+	bool path_failed;             /* IO_RESULT: the data plane has already failed the path */
 	bool before_io;
-	bool other_unit;              /* it did not say that it is ->unit */
+	bool other_unit;              /* the check did not confirm the WWID of the path's LUN */
 };
 
-/** What to do; bits, in this order when several are set. */
+/** Actions for the caller, as bits. If several are set, perform them in this order. */
 enum dsm_path_todo {
-	DSM_PATH_DO_WITHDRAW = 1 << 0,  /* out of the published table, now */
-	DSM_PATH_DO_PROBE = 1 << 1,     /* run dsm_probe on ->nexus, answer PROBE_DONE or _FAILED */
-	/* Is it ready, and still ->unit? Do reads work, if ->not_owner? Answer CHECK_RESULT. */
+	DSM_PATH_DO_WITHDRAW = 1 << 0,  /* remove it from the published table immediately */
+	DSM_PATH_DO_PROBE = 1 << 1,     /* run dsm_probe on ->nexus; send PROBE_DONE or _FAILED */
+	/*
+	 * Check that the LUN is ready and still matches ->unit, and, if ->not_owner, that reads
+	 * work. Send CHECK_RESULT.
+	 */
 	DSM_PATH_DO_CHECK = 1 << 2,
-	DSM_PATH_DO_ADMIT = 1 << 3,     /* into the published table, with state and ->unit.port */
-	DSM_PATH_DO_UPDATE = 1 << 4,    /* in the table already, but its entry changed */
-	DSM_PATH_DO_RESIZE = 1 << 5,    /* ->unit has a new capacity: map follows or refuses */
-	DSM_PATH_DO_PG_REFRESH = 1 << 6, /* RTPG for the unit, answer with ALUA to all its paths */
-	DSM_PATH_DO_SCAN = 1 << 7,      /* REPORT LUNS on the session */
-	DSM_PATH_DO_LOG = 1 << 8,       /* state or reason changed: one line, one event */
+	DSM_PATH_DO_ADMIT = 1 << 3, /* add it to the published table, with state and ->unit.port */
+	DSM_PATH_DO_UPDATE = 1 << 4,    /* update its entry in the table */
+	DSM_PATH_DO_RESIZE = 1 << 5,    /* new capacity in ->unit: the map resizes or rejects it */
+	DSM_PATH_DO_PG_REFRESH = 1 << 6, /* send RTPG, then DSM_PATH_ALUA to all paths of the LUN */
+	DSM_PATH_DO_SCAN = 1 << 7,      /* send REPORT LUNS on the session */
+	DSM_PATH_DO_LOG = 1 << 8,       /* state or reason changed: log it and emit an event */
 	DSM_PATH_DO_END = 1 << 9,       /* REMOVED: unlink and free the object */
 };
 
-/** @config: see struct dsm_path; must outlive @path. State DOWN, reason NEW. */
+/** Initialize @path to state DOWN, reason NEW. @config must outlive @path. */
 void dsm_path_init(struct dsm_path *path, const struct dsm_path_config *config, uint64_t now_ms);
 
 /**
- * dsm_path_handle - feed one event.
+ * dsm_path_handle - process one event and return a mask of enum dsm_path_todo.
  *
- * Returns a mask of enum dsm_path_todo. Total: an event that does not fit the state does nothing.
- * A path whose identity or block size changed goes to REMOVED and never comes back.
+ * An event that does not apply to the current state is ignored. If the WWID or block size has
+ * changed, the path enters REMOVED permanently.
  */
 uint32_t dsm_path_handle(struct dsm_path *path, const struct dsm_path_event *event);
 
 /**
- * dsm_path_retime - ->config is another, or says something else: no test comes later than it allows, and
- * periodic ones begin or end. Only ->wake_ms and what goes with it change.
+ * dsm_path_retime - apply a replaced or modified ->config to the timers.
+ *
+ * Moves checks forward that are now scheduled too late, and starts or stops periodic checks. Only
+ * the timer fields change.
  */
 void dsm_path_retime(struct dsm_path *path, uint64_t now_ms);
 
-/** May it be in the published table? True for USABLE, STANDBY, and MARGINAL as last resort. */
+/** Whether @path may be in the published table: USABLE, STANDBY, or MARGINAL as last resort. */
 bool dsm_path_in_service(const struct dsm_path *path);
-/** May reads and writes be sent on it? In service and its port group is active. */
+/** Whether @path may handle reads and writes: it is in service and its port group is active. */
 bool dsm_path_carries_io(const struct dsm_path *path);
 
 /** Returns whether a probe is running or scheduled, so that ->unit may be about to change. */
 bool dsm_path_probe_pending(const struct dsm_path *path);
 
-/** "usable", "admin-failed", … as shown by pathctl. */
+/** Return the name that pathctl shows: "usable", "admin-failed", … */
 const char *dsm_path_state_name(enum dsm_path_state state);
-/** A phrase for people: "connection lost". */
+/** Return a human-readable phrase such as "connection lost". */
 const char *dsm_path_reason_text(enum dsm_path_reason reason);

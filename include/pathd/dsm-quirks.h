@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Where families of arrays differ from the standards. One row each in dsm/quirks.c. */
+/* Deviations of array families from the standards. dsm/quirks.c has one entry per family. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,22 +9,22 @@
 struct dsm_identity;
 
 struct dsm_quirks {
-	/* Any of these tells that a unit is of the family; NULL: does not tell. */
-	const char *vendor; /* in INQUIRY data and in designators */
-	const char *wwid;   /* its WWIDs begin so, under other vendors' names, too */
+	/* A LUN belongs to the family if either field matches. NULL matches nothing. */
+	const char *vendor; /* in INQUIRY data or a T10 designator */
+	const char *wwid;   /* WWID prefix; also matches under other vendor names */
 
-	const char *manager; /* the product that its units have which are there to manage the array by */
+	const char *manager; /* product ID of the family's management LUNs */
 
-	/* An ordered command can wait for ever, and all commands to the unit behind it. */
+	/* An ORDERED command can hang indefinitely, and block all later commands to the LUN. */
 	bool no_ordered;
-	bool checks_late;  /* see dsm_reservation_config */
+	bool checks_late;  /* see struct dsm_reservation_config */
 	bool hides_kept;   /* likewise */
 	bool keeps_sender; /* likewise */
-	enum scsi_pr_type type; /* the reservation that it can do best; NONE: any */
+	enum scsi_pr_type type; /* reservation type that works best; NONE: any */
 };
 
 /**
- * dsm_quirks - of the unit's family; for all others a row without any. Never NULL.
- * @vendor: of its INQUIRY data; "" where that is not known
+ * dsm_quirks - return the quirks of the LUN's family, or an empty entry. Never NULL.
+ * @vendor: from the INQUIRY data; "" if unknown
  */
 const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const char *vendor);

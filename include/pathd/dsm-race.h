@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Two nodes that fence each other over several units: one of them wins them all.
+ * Fence ordering: if two nodes fence each other on several LUNs, one of them must win on all.
  *
- * Both look at all units at once. Then they take keys away from one unit after the other, in the same
- * order: on the first that both use one of them loses its own key, and touches nothing more. Nobody
- * knows which unit that is, as a key tells of no user: it may be an old one, of a node that has not
- * seen the unit for years. So each key that was taken proves nothing about the next; but for that on
- * the arbiter, a unit of which the administrator says that all nodes use it.
+ * Both nodes read the keys of all LUNs concurrently. Then they preempt one LUN at a time, in the
+ * same order. On the first LUN that both use, one node loses its own key and stops. Neither can
+ * know which LUN that is, because a key may be stale, left by a node that has long stopped using
+ * the LUN. A successful preemption therefore implies nothing about the next LUN. The exception is
+ * the arbiter, a LUN that the administrator declares to be used by all nodes.
  */
 #pragma once
 
@@ -14,45 +14,47 @@
 #include "pathd/dsm-reservation.h"
 
 /*
- * So long all wait for a unit that no path reaches. The other node may begin there: who cannot is
- * late then, and loses, instead of both. Our guess: a fence of many units takes less.
+ * How long the fence waits for a LUN that has no usable path. The other node may start with that
+ * LUN; the delay makes this node lose, instead of both. The value is an estimate: fencing many LUNs
+ * takes less time.
  */
 #define DSM_RACE_PATIENCE_MS 500
 /*
- * And for an answer where a path is in service: a unit that hangs must not keep all others from being
- * fenced. After the first that does, the patience above will do for the next.
+ * How long the fence waits for a response if a path is in service, so that one hung LUN does not
+ * prevent fencing on the remaining LUNs. After the first hung LUN, the shorter timeout above
+ * applies.
  */
 #define DSM_RACE_ANSWER_MS 5000
 
 struct dsm_race_unit {
 	enum dsm_reservation_turn turn;
 	bool reached; /* a path is in service */
-	uint64_t gone_ms; /* when it had its GO, since the orders were given */
+	uint64_t gone_ms; /* time of its PROCEED event, relative to the start of the fence */
 };
 
 /**
- * dsm_race_next - which unit is to have its GO now?
- * @units: in the order that all nodes have
- * @waited_ms: since the orders were given
- * @won: the victim's key was taken on the arbiter
+ * dsm_fence_order_next - choose the LUN that gets DSM_RESERVATION_PROCEED now.
+ * @units: in the order that all nodes use
+ * @waited_ms: time since the start of the fence
+ * @won: the peer's key was preempted on the arbiter
  *
- * Returns its index, or @count: none before something changes, or the patience ends.
+ * Returns its index, or @count if no LUN may proceed until a state changes or a timeout expires.
  */
 size_t dsm_race_next(const struct dsm_race_unit *units, size_t count, uint64_t waited_ms, bool won);
 
 /**
- * What a fence has come to where units are missing. Of two nodes that are cut off from each other each
- * may find units that the other one does without. No setting may let both win: so a node wins with more
- * than half of the units that both may use, or with half of them and the first.
+ * Result of a fence when some LUNs are missing. Two partitioned nodes may each reach LUNs that are
+ * optional for the other, and no configuration may let both win. A node therefore wins only with
+ * more than half of the LUNs that both may use, or with exactly half including the first.
  */
 struct dsm_race_result {
-	size_t fenced;  /* on so many units the victim's key was taken away */
+	size_t fenced;  /* LUNs on which the peer's key was preempted */
 	size_t missing;
-	char first_fenced[DSM_WWID_SIZE]; /* in the order of WWIDs; "": none */
+	char first_fenced[DSM_WWID_SIZE]; /* lowest WWID; "": none */
 	char first_missing[DSM_WWID_SIZE];
 };
 
-/** Count a unit, @fenced or missing. @wwid: as every node sees it. */
+/** Add a LUN to @result, as @fenced or missing. @wwid must be the same on every node. */
 void dsm_race_count(struct dsm_race_result *result, const char *wwid, bool fenced);
-/** Has the fence decided, although units are missing? */
+/** Whether this node has won the fence despite the missing LUNs. */
 bool dsm_race_decides(const struct dsm_race_result *result);

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * SCSI-2 reservations for those above us, made of persistent ones. RESERVE of SCSI-2 binds a unit to
- * one nexus, which leaves a node with one path. So the node registers on all its paths and reserves
- * the unit for registrants, and has keys only while it owns the unit:
+ * Emulation of SCSI-2 reservations for upper layers, using persistent reservations. A real SCSI-2
+ * RESERVE binds the LUN to one nexus, which would limit the node to one path. Instead, the node
+ * registers on all its paths and takes a registrants-only reservation. It is registered only while
+ * it owns the LUN.
  *
- *	action = dsm_scsi2_command(&scsi2, cdb, &view);
- *	while (action == DSM_SCSI2_ORDER)
- *		action = dsm_scsi2_ended(&scsi2, result of scsi2.order, &view);
- *	DSM_SCSI2_ANSWER: scsi2.answer is the whole answer
- *	DSM_SCSI2_PASS: the unit answers the command itself
+ *     action = dsm_scsi2_command(&scsi2, cdb, &view);
+ *     while (action == DSM_SCSI2_REQUEST)
+ *         action = dsm_scsi2_request_done(&scsi2, result of scsi2.order, &view);
+ *     DSM_SCSI2_RESPOND: scsi2.answer is the complete response
+ *     DSM_SCSI2_PASS:    forward the command to the LUN
  *
- * Source: SPC-2, "RESERVE(6) command", "RELEASE(6) command"; SPC-4, "Persistent reservations model".
+ * Source: SPC-2, "RESERVE(6) command", "RELEASE(6) command"; SPC-4, "Persistent reservations
+ * model".
  */
 #pragma once
 
@@ -23,18 +25,18 @@ enum dsm_scsi2_action {
 	DSM_SCSI2_ORDER,
 	DSM_SCSI2_ANSWER,
 	DSM_SCSI2_PASS,
-	DSM_SCSI2_BUSY, /* that status: an earlier command is not done */
+	DSM_SCSI2_BUSY, /* return BUSY status: an earlier command is still running */
 };
 
-/** What is being done for whoever asked. */
+/** Progress of the emulated command. */
 enum dsm_scsi2_phase {
 	DSM_SCSI2_IDLE,
-	DSM_SCSI2_LOOKING,   /* whose is the unit? */
+	DSM_SCSI2_LOOKING,   /* reading the current owner */
 	DSM_SCSI2_JOINING,
-	DSM_SCSI2_RESERVING, /* here another node may be faster */
+	DSM_SCSI2_RESERVING, /* another node may reserve first */
 	DSM_SCSI2_TAKING,    /* a reset breaks the owner's reservation */
 	DSM_SCSI2_RELEASING,
-	DSM_SCSI2_LEAVING,   /* without a key before the answer: a registrant has access */
+	DSM_SCSI2_LEAVING,   /* unregister before responding, as any registrant has access */
 };
 
 struct dsm_scsi2_answer {
@@ -42,29 +44,35 @@ struct dsm_scsi2_answer {
 	uint8_t key, asc, ascq; /* valid with CHECK CONDITION */
 };
 
-/** Zeroed at first. */
+/** Emulation state; initially zeroed. */
 struct dsm_scsi2 {
 	enum dsm_scsi2_phase phase;
-	bool resetting;  /* for a reset; else for RESERVE or RELEASE */
-	bool owner;      /* RESERVE was answered with GOOD, and RELEASE was not asked for since */
-	bool attention;  /* the next command hears of a reset */
+	bool resetting;  /* emulating a reset, not RESERVE or RELEASE */
+	bool owner;      /* RESERVE returned GOOD, and no RELEASE has followed */
+	bool attention;  /* the next command gets a reset unit attention */
 	struct dsm_reservation_order order;
 	struct dsm_scsi2_answer answer;
 };
 
-/** Does this node own the unit? Only then may its registered paths carry I/O. */
+/** Whether this node owns the LUN. Only then may its registered paths handle I/O. */
 bool dsm_scsi2_owns(const struct dsm_reservation_view *view);
 
-/** dsm_scsi2_command - a command from above. */
+/** dsm_scsi2_command - handle a command from the upper layer. */
 enum dsm_scsi2_action dsm_scsi2_command(struct dsm_scsi2 *scsi2, const uint8_t *cdb,
 					const struct dsm_reservation_view *view);
 
 /**
- * dsm_scsi2_reset - LOGICAL UNIT RESET from above. It ends a SCSI-2 reservation, whoever has it: so
- * clusters of that time challenge an owner.
+ * dsm_scsi2_reset - handle LOGICAL UNIT RESET from the upper layer.
+ *
+ * A reset breaks a SCSI-2 reservation regardless of its holder. Clusters that use SCSI-2
+ * reservations challenge the owner that way.
  */
 enum dsm_scsi2_action dsm_scsi2_reset(struct dsm_scsi2 *scsi2);
 
-/** dsm_scsi2_ended - the order has ended: @result as dsm_reservation_result(); @view is from after. */
+/**
+ * dsm_scsi2_request_done - continue after the reservation request has finished.
+ * @result: from dsm_reservation_result()
+ * @view: the state after the request
+ */
 enum dsm_scsi2_action dsm_scsi2_ended(struct dsm_scsi2 *scsi2, int result,
 				      const struct dsm_reservation_view *view);

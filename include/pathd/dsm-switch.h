@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Explicit ALUA: when this node asks a unit to make a target port group active/optimized. That counts
- * for every host of the unit, so there are three reasons only:
+ * Explicit ALUA: decide when this node sends SET TARGET PORT GROUPS to make a group
+ * active/optimized. That affects every host that uses the LUN, so there are only three reasons:
  *
- *   failover  no path of this node is in an active group, and one is in a group that stands by;
- *   failback  its own failover has moved the unit, and the preferred group has been back for a while;
- *   order     an administrator says so.
+ * - failover: this node has no path in an active group, but has one in a standby group.
+ * - failback: this node's own failover moved the LUN, and the preferred group has been available
+ *   again for some time.
+ * - manual: the administrator requests it.
  *
- * A node that has had to take the unit DSM_SWITCH_TAKES_MAX times, though it lost no path, yields:
- * another node needs it elsewhere. Nothing is sent but on what the unit has reported just now.
- * Failovers that follow each other closely get ever longer pauses: the unit may fail wherever it is.
+ * If a node had to take the LUN from an active group DSM_SWITCH_TAKEOVERS_MAX times without having
+ * lost a path, it yields, because another node needs the LUN in another group. Every command is
+ * based on a fresh REPORT TARGET PORT GROUPS. Failovers in quick succession get increasing delays,
+ * because the LUN may be failing in every group.
  *
- * The caller shows the paths whenever they may have changed, and at ->wake_ms.
+ * The caller runs dsm_switch_step() whenever the paths may have changed, and at ->wake_ms.
  * Source: SPC-4, "Explicit asymmetric logical units access management".
  */
 #pragma once
@@ -22,94 +24,97 @@
 
 #include "pathd/dsm-unit.h"
 
-#define DSM_SWITCH_TAKES_MAX 3      /* our limit: failbacks of two other nodes are undone, and more */
-#define DSM_SWITCH_CALM_MS 600000   /* our limit: who has the unit so long after a take counts anew */
-#define DSM_SWITCH_COMING_MS 15000  /* our limit: so long a path that may be active is waited for */
-#define DSM_SWITCH_TIMEOUT_MS 10000 /* of the command; as Microsoft's MPIO */
+/* pathd's limit: enough to undo the failbacks of two other nodes, and more */
+#define DSM_SWITCH_TAKES_MAX 3
+/* pathd's limit: the takeover count is reset after using the LUN this long */
+#define DSM_SWITCH_CALM_MS 600000
+/* pathd's limit: maximum wait for a path that may be in an active group */
+#define DSM_SWITCH_COMING_MS 15000
+#define DSM_SWITCH_TIMEOUT_MS 10000 /* command timeout, as in Microsoft's MPIO */
 
 enum dsm_switch_reach {
-	DSM_SWITCH_AWAY,   /* down, failed, or not let in by the reservation */
-	DSM_SWITCH_COMING, /* connected, and being asked who it is or given its key */
-	DSM_SWITCH_READY,  /* would carry I/O if its group were active */
+	DSM_SWITCH_AWAY,   /* down, failed, or disabled by the reservation state */
+	DSM_SWITCH_COMING, /* connected, but still being probed or registered */
+	DSM_SWITCH_READY,  /* would handle I/O if its group were active */
 };
 
 struct dsm_switch_path {
 	uint32_t id;
 	uint16_t group_id;
-	enum dsm_alua_state state; /* of its group, as reported last through whichever path */
+	enum dsm_alua_state state; /* of its group, as last reported through any path */
 	enum dsm_switch_reach reach;
 	bool marginal;
-	bool wanted;    /* preferred or primary by the administrator's word */
+	bool wanted;    /* the administrator set it as preferred or primary */
 	bool preferred; /* the PREF bit of its group */
 };
 
-/** REPORT TARGET PORT GROUPS, of all groups: also of those that this node has no path to. */
+/** Summary of REPORT TARGET PORT GROUPS, including groups that this node has no path to. */
 struct dsm_switch_look {
-	bool active;     /* one of them is */
-	bool transition; /* likewise */
+	bool active;     /* some group is active */
+	bool transition; /* some group is transitioning */
 };
 
 struct dsm_switch_view {
 	uint64_t now_ms;
 	const struct dsm_switch_path *paths;
 	size_t count;
-	const struct dsm_switch_look *look; /* has ended since the last step; NULL: none has */
-	uint32_t delay_ms; /* before a failover; other pauses are multiples of it. 100 .. 30000 */
-	bool automatic;    /* false: on orders only */
+	const struct dsm_switch_look *look; /* received since the last step; NULL: none */
+	uint32_t delay_ms; /* failover delay and base of all other delays; 100 .. 30000 */
+	bool automatic;    /* false: switch only on manual requests */
 	bool failback;
-	bool implicit; /* the unit may move by itself, too */
-	bool awaited;  /* a session that may bring more paths has not been looked at */
-	bool held;     /* nothing may be sent now: lost writes are not over, or the unit is in doubt */
+	bool implicit; /* the LUN also supports implicit ALUA */
+	bool awaited;  /* a session that may add paths has not been scanned yet */
+	bool held;     /* send nothing now: a write drain or LUN revalidation is pending */
 };
 
 enum dsm_switch_reason { DSM_SWITCH_FAILOVER, DSM_SWITCH_FAILBACK, DSM_SWITCH_ORDER };
 
 enum dsm_switch_answer {
 	DSM_SWITCH_ANSWER_GOOD,
-	DSM_SWITCH_ANSWER_ATTENTION, /* a unit attention was in the way */
-	DSM_SWITCH_ANSWER_REFUSED,   /* or never sent */
-	DSM_SWITCH_ANSWER_NONE,      /* lost or late: it may have been carried out */
+	DSM_SWITCH_ANSWER_ATTENTION, /* unit attention: not executed */
+	DSM_SWITCH_ANSWER_REFUSED,   /* rejected, or never sent */
+	DSM_SWITCH_ANSWER_NONE,      /* lost or timed out: it may have been executed */
 };
 
-/** One command, and what came of it. */
+/** One SET TARGET PORT GROUPS command and its result. */
 struct dsm_switch_attempt {
 	enum { DSM_SWITCH_IDLE, DSM_SWITCH_SENT, DSM_SWITCH_ANSWERED } phase;
 	enum dsm_switch_reason reason;
 	uint32_t path_id;
 	uint16_t group_id;
-	bool takes;    /* from a group that is active */
-	bool own_loss; /* the paths that had carried I/O are gone */
-	enum dsm_switch_answer answer; /* valid from ANSWERED on */
+	bool takes;    /* it takes the LUN from an active group */
+	bool own_loss; /* this node lost its paths to the group that it used */
+	enum dsm_switch_answer answer; /* valid from DSM_SWITCH_COMPLETED on */
 	uint64_t answered_ms;
-	uint8_t attentions; /* in a row */
-	uint8_t failures;   /* in a row */
-	uint64_t again_ms;  /* the next one no sooner */
+	uint8_t attentions; /* consecutive unit attentions */
+	uint8_t failures;   /* consecutive failures */
+	uint64_t again_ms;  /* earliest time for the next attempt */
 };
 
-/** What this node has had of the unit, and done to it. */
+/** This node's history of using and moving the LUN. */
 struct dsm_switch_past {
-	bool used;           /* a path has been active, */
-	uint16_t used_group; /* in this group last */
-	bool in_need;        /* none is, */
-	uint64_t need_ms;    /* since then, or since a path that stands by is back */
-	bool stand_in;       /* such a path is ready; */
-	uint64_t gone_ms;    /* else none is since then */
-	bool moved;          /* the unit is where a failover of ours has put it, */
+	bool used;           /* a path has been active */
+	uint16_t used_group; /* group of the last active path */
+	bool in_need;        /* no path is active now */
+	uint64_t need_ms;    /* since when; restarts when a standby path returns */
+	bool stand_in;       /* a standby path is ready */
+	uint64_t gone_ms;    /* when the last ready standby path was lost */
+	bool moved;          /* the LUN is still where this node's failover moved it */
 	uint16_t moved_to;
-	bool home_ready;     /* and the preferred group could have it back, */
-	uint64_t home_ms;    /* since then */
+	bool home_ready;     /* the preferred group is ready for a failback */
+	uint64_t home_ms;    /* since when */
 	uint8_t takes;
 	uint64_t taken_ms;
 };
 
-/** Failovers that have not helped for long. */
+/** Successive failovers, none of which helped for long. */
 struct dsm_switch_series {
 	uint8_t failovers;
-	uint64_t failover_ms; /* the last of them */
-	uint64_t switch_ms;   /* that, or a failback after it */
+	uint64_t failover_ms; /* time of the last failover */
+	uint64_t switch_ms;   /* time of the last switch, including a failback */
 };
 
-/** Zeroed at first; holds no pointers. */
+/** Initially zeroed; contains no pointers. */
 struct dsm_switch {
 	struct dsm_switch_attempt attempt;
 	struct dsm_switch_past past;
@@ -117,37 +122,46 @@ struct dsm_switch {
 	bool ordered;
 	uint16_t order_group; /* valid if ordered */
 	uint64_t order_ms;    /* likewise */
-	uint64_t look_ms;     /* the next one is asked for no sooner */
-	bool yields;          /* it needs the unit, and leaves it to another node */
-	bool hopeful;         /* a switch may give it a path: I/O without one ought to wait */
+	uint64_t look_ms;     /* earliest time for the next REPORT TARGET PORT GROUPS */
+	bool yields;          /* no active path, but the LUN is left to another node */
+	bool hopeful;         /* a switch may provide a path, so I/O should wait */
 	bool has_wake;
 	uint64_t wake_ms; /* valid if has_wake */
 };
 
-/** What to do; bits. The last three are about ->attempt. */
+/** Actions for the caller, as bits. The last three refer to ->attempt. */
 enum dsm_switch_todo {
-	DSM_SWITCH_DO_LOOK = 1 << 0,     /* REPORT TARGET PORT GROUPS; no answer is owed */
-	DSM_SWITCH_DO_UNNEEDED = 1 << 1, /* the order is over: its group is optimized already */
-	DSM_SWITCH_DO_GIVE_UP = 1 << 2,  /* the order is over: no path is ready there, or no moment came */
-	DSM_SWITCH_DO_SEND = 1 << 3,     /* SET TARGET PORT GROUPS; dsm_switch_answered() follows */
+	DSM_SWITCH_DO_LOOK = 1 << 0, /* send REPORT TARGET PORT GROUPS; the result is optional */
+	DSM_SWITCH_DO_UNNEEDED = 1 << 1, /* manual request done: the group is already optimized */
+	DSM_SWITCH_DO_GIVE_UP = 1 << 2,  /* manual request failed: no path is ready, or timeout */
+	/* send SET TARGET PORT GROUPS, then call dsm_switch_completed() */
+	DSM_SWITCH_DO_SEND = 1 << 3,
 	DSM_SWITCH_DO_SWITCHED = 1 << 4,
 	DSM_SWITCH_DO_FAILED = 1 << 5,
 };
 
-/** dsm_switch_step - what follows from how things are now? Returns a mask of enum dsm_switch_todo. */
+/** dsm_switch_step - evaluate the current paths and return a mask of enum dsm_switch_todo. */
 uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_view *view);
 
-/** The command has ended. A step follows, and no look counts that was begun before. */
+/**
+ * Report that the command has completed. The caller then runs dsm_switch_step(), and discards any
+ * REPORT TARGET PORT GROUPS that was started before this call.
+ */
 void dsm_switch_answered(struct dsm_switch *machine, enum dsm_switch_answer answer, uint64_t now_ms);
 
 /**
- * dsm_switch_order - make this group optimized, with one attempt; one order at a time. A step follows.
- * It ends with UNNEEDED, GIVE_UP, or with SWITCHED or FAILED for the reason DSM_SWITCH_ORDER.
+ * dsm_switch_request - request one attempt to make @group_id active/optimized.
+ *
+ * Only one request may be pending. The caller then runs dsm_switch_step(). The request finishes
+ * with DO_UNNEEDED or DO_ABANDON, or with DO_SWITCHED or DO_FAILED and the reason
+ * DSM_SWITCH_MANUAL.
  */
 void dsm_switch_order(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms);
 
 /**
- * dsm_switch_home - a path of the group where the unit belongs: by the administrator's word, else by the
- * target's. Of several one that is optimized, else the readiest. NULL: no group is preferred.
+ * dsm_switch_preferred - return a path in the preferred group, or NULL if there is none.
+ *
+ * The administrator's preference takes precedence over the target's PREF bit. Among several
+ * candidates it prefers a path that is optimized, then ready, then not marginal.
  */
 const struct dsm_switch_path *dsm_switch_home(const struct dsm_switch_path *paths, size_t count);

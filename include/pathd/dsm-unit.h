@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A logical unit as one path showed it: identity, product, size, limits, and the ALUA state of the
- * port it was seen through. Filled by the probe (dsm-probe.h), plain data, copied freely.
+ * A logical unit as reported through one path: device identifiers, product, size, limits, and the
+ * ALUA state of that path's target port. The probe (dsm-probe.h) fills it in. It is plain data and
+ * may be copied.
  */
 #pragma once
 
@@ -22,24 +23,24 @@ enum dsm_alua_state {
 	DSM_ALUA_TRANSITIONING = 15,
 };
 
-/** Standard INQUIRY; texts trimmed of trailing blanks, non-printing bytes shown as '?'. */
+/** Standard INQUIRY data. Strings are trimmed, and non-printable bytes are replaced with '?'. */
 struct dsm_product {
 	char vendor[9];
 	char product[17];
 	char revision[5];
-	uint8_t device_type; /* 0 direct access, the only one pathd serves */
+	uint8_t device_type; /* 0: direct access, the only type that pathd supports */
 	uint8_t version;     /* 5 SPC-3, 6 SPC-4, 7 SPC-5 */
 	uint8_t tpgs;        /* bit 0 implicit ALUA, bit 1 explicit */
 };
 
 struct dsm_geometry {
-	uint64_t capacity_blocks;       /* 0: a standby port would not tell; then all are 0 */
+	uint64_t capacity_blocks;       /* 0: not reported (standby port); all fields are then 0 */
 	uint32_t block_bytes;           /* power of two, 512 .. 65536 */
 	uint32_t physical_block_bytes;  /* >= block_bytes */
 	uint32_t first_aligned_block;   /* lowest aligned LBA */
 };
 
-/** VPD B0h, B1h, B2h, MODE SENSE. 0 means the unit reported no limit or nothing. */
+/** From VPD pages B0h, B1h, B2h and MODE SENSE. 0 means no limit, or not reported. */
 struct dsm_limits {
 	uint32_t max_transfer_blocks;
 	uint32_t optimal_transfer_blocks;
@@ -49,19 +50,19 @@ struct dsm_limits {
 	uint32_t unmap_granularity_blocks;
 	uint32_t unmap_alignment_block;
 	uint64_t max_write_same_blocks; /* 0: no limit reported */
-	bool write_same_non_zero; /* WSNZ: zero "to the end" is refused */
+	bool write_same_non_zero; /* WSNZ: WRITE SAME of 0 blocks is rejected */
 	bool provisioned;         /* LBPME: thin or resource provisioned */
 	bool unmap;               /* LBPU: UNMAP */
 	bool unmap_write_same;    /* LBPWS: WRITE SAME (16) with UNMAP */
 	bool unmap_reads_zero;    /* LBPRZ */
-	bool rotational;          /* false also when unknown and the page says non-rotating */
-	bool write_cache;         /* WCE: SYNCHRONIZE CACHE matters; true when unknown */
+	bool rotational;          /* false if non-rotating or not reported */
+	bool write_cache;         /* WCE: needs SYNCHRONIZE CACHE; true if unknown */
 	bool fua;                 /* DPOFUA: FUA bits are honoured */
 };
 
-/** The port a unit was seen through, and its target port group's state. */
+/** The target port of a path, and the state of its target port group. */
 struct dsm_port {
-	bool alua;           /* RTPG answered and named our group; else the state is OPTIMIZED */
+	bool alua;           /* RTPG listed this group; if false, the state defaults to OPTIMIZED */
 	enum dsm_alua_state state;
 	bool preferred;
 	uint16_t group_id;       /* valid if has_group */
@@ -80,12 +81,12 @@ struct dsm_unit {
 	bool read_only; /* write protected: MODE SENSE header, WP bit */
 };
 
-/** What differs between two looks at a unit; bits. */
+/** Differences between two probes of a LUN, as bits. */
 enum dsm_unit_change {
-	DSM_UNIT_IDENTITY = 1 << 0,   /* another unit, or cannot be told: never reinstate */
-	DSM_UNIT_BLOCK_SIZE = 1 << 1, /* as good as another unit */
+	DSM_UNIT_IDENTITY = 1 << 0,   /* different LUN, or undecidable: never reinstate */
+	DSM_UNIT_BLOCK_SIZE = 1 << 1, /* treated like a different LUN */
 	DSM_UNIT_CAPACITY = 1 << 2,
-	DSM_UNIT_PRODUCT = 1 << 3,    /* vendor or product text */
+	DSM_UNIT_PRODUCT = 1 << 3,    /* vendor or product string */
 	DSM_UNIT_REVISION = 1 << 4,
 	DSM_UNIT_READ_ONLY = 1 << 5,
 	DSM_UNIT_LIMITS = 1 << 6,
@@ -93,9 +94,10 @@ enum dsm_unit_change {
 };
 
 /**
- * dsm_unit_compare - mask of enum dsm_unit_change; 0: nothing changed.
+ * dsm_lun_compare - return a mask of enum dsm_lun_change, or 0 if nothing changed.
  *
- * Meant for two looks through the same session and LUN, so equal weak identities are no change.
+ * It is meant for two probes of the same session and LUN number, so equal weak identifiers are not
+ * a change.
  */
 uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *after);
 
@@ -107,22 +109,22 @@ uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *
  */
 void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *other);
 
-/** A disk by its type, but there to manage the array by: no data belongs on it. */
+/** Whether the LUN is an array's management LUN: it reports as a disk, but must not store data. */
 bool dsm_product_manages(const struct dsm_product *product);
 
-/** "disk", "enclosure", … Never NULL. */
+/** Return "disk", "enclosure", …; never NULL. */
 const char *dsm_device_type_name(uint8_t device_type);
 
 /**
- * dsm_unit_is_still - does a unit that was @known say that it is the same?
- * @page_83, @page_80: VPD pages as answered now; length 0: not asked for
+ * dsm_lun_is_same - check that fresh VPD pages still identify the LUN @known.
+ * @page_83, @page_80: the pages just read; length 0 if a page was not requested
  *
- * False also when it cannot be told: then all of the unit is to be read again.
+ * Also returns false if that is undecidable. The caller must then probe the LUN again.
  */
 bool dsm_unit_is_still(const struct dsm_unit *known, const uint8_t *page_83, size_t page_83_length,
 		       const uint8_t *page_80, size_t page_80_length);
 
-/** "active/optimized", "standby", … Never NULL. */
+/** Return "active/optimized", "standby", …; never NULL. */
 const char *dsm_alua_state_name(enum dsm_alua_state state);
 
 /** True for the states in which reads and writes work. */

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the end of a command means: for the command, for its path, for its unit. One table of rules,
- * first match wins; and how often what a rule says may be repeated.
+ * Disposition of a completed SCSI command: what happens to the command, its path and its LUN. One
+ * table of rules classifies the outcome, and the first match wins. Retry limits bound each rule's
+ * action.
  *
- * Use: fill a dsm_outcome, ask dsm_classify() for the rule, give the rule and the counters of the
- * command to dsm_decide() and do the step it returns; report rule->events to the manager.
- * GOOD needs no call.
+ * Usage: fill in a struct dsm_outcome and get its rule from dsm_classify(). Pass the rule and the
+ * command's counters to dsm_decide() and perform the step that it returns. Report rule->events to
+ * the manager. GOOD status needs no call.
  *
- * Source: the rules name SPC-4 codes; actions follow the kernel's scsi_decide_disposition() and
- * dm-multipath, and Microsoft's DsmInterpretError where that is wiser. docs/architecture.md
+ * Source: the rules use SPC-4 codes. The actions follow the kernel's scsi_decide_disposition() and
+ * dm-multipath, and Microsoft's DsmInterpretError if that behaves better. docs/architecture.md
  * explains the choices.
  */
 #pragma once
@@ -19,173 +20,175 @@
 
 #include "pathd/scsi-sense.h"
 
-/** What kind of command ended; bits, so that a rule can name several. */
+/** Command classes. They are bits, so that a rule can apply to several. */
 enum dsm_command_class {
 	DSM_COMMAND_READ = 1 << 0,
 	DSM_COMMAND_WRITE = 1 << 1,      /* WRITE, UNMAP, WRITE SAME: repeatable, order matters */
-	DSM_COMMAND_IDEMPOTENT = 1 << 2, /* SYNCHRONIZE CACHE, INQUIRY, …: repeat freely */
-	DSM_COMMAND_STATE = 1 << 3,      /* changes state once: PR OUT, COMPARE AND WRITE */
-	DSM_COMMAND_PROBE = 1 << 4,      /* our own path check: TEST UNIT READY, bring-up */
+	DSM_COMMAND_IDEMPOTENT = 1 << 2, /* SYNCHRONIZE CACHE, INQUIRY, …: safe to repeat */
+	DSM_COMMAND_STATE = 1 << 3,      /* not repeatable: PR OUT, COMPARE AND WRITE */
+	DSM_COMMAND_PROBE = 1 << 4,      /* pathd's own path checks and probes */
 };
 #define DSM_COMMAND_IO (DSM_COMMAND_READ | DSM_COMMAND_WRITE | DSM_COMMAND_IDEMPOTENT)
 #define DSM_COMMAND_ANY (DSM_COMMAND_IO | DSM_COMMAND_STATE | DSM_COMMAND_PROBE)
 
-/** How the command ended below SCSI. */
+/** Transport-level result of a command. */
 enum dsm_transport {
-	DSM_TRANSPORT_DELIVERED,      /* a SCSI response came: status (and sense) are valid */
+	DSM_TRANSPORT_DELIVERED,      /* SCSI response received: status and sense are valid */
 	DSM_TRANSPORT_NO_CONNECTION,  /* never sent: no session, refused, no route */
 	DSM_TRANSPORT_LOGIN_REFUSED,  /* never sent: login rejected (authentication…) */
 	DSM_TRANSPORT_TARGET_MOVED,   /* never sent: redirected */
-	DSM_TRANSPORT_LOST,           /* connection reset or dead after sending: outcome unknown */
+	DSM_TRANSPORT_LOST,           /* connection failed after sending: outcome unknown */
 	DSM_TRANSPORT_LOGOUT,         /* target dropped the session: outcome unknown */
 	DSM_TRANSPORT_TIMEOUT,        /* no response in time: outcome unknown */
 	DSM_TRANSPORT_REJECTED,       /* iSCSI Reject, or SCSI Response 01h (target failure) */
-	DSM_TRANSPORT_MARGINAL,       /* taken back because its path was declared marginal */
-	DSM_TRANSPORT_PATH_FAILED,    /* somebody below failed the path under it and says no more */
+	DSM_TRANSPORT_MARGINAL,       /* requeued because its path became marginal */
+	DSM_TRANSPORT_PATH_FAILED,    /* a lower layer failed the path, without details */
 	DSM_TRANSPORT_CORRUPT,        /* data digest error or short transfer */
-	DSM_TRANSPORT_NO_MEMORY,      /* a local shortage, not the path's fault */
+	DSM_TRANSPORT_NO_MEMORY,      /* local resource shortage, not a path error */
 };
 
 struct dsm_outcome {
 	enum dsm_command_class command;
 	enum dsm_transport transport;
 	uint8_t status;          /* enum scsi_status; valid if DELIVERED */
-	struct scsi_sense sense; /* meaningful with CHECK CONDITION; ->valid false: none came */
+	struct scsi_sense sense; /* for CHECK CONDITION; ->valid is false if none was sent */
 };
 
 /** What happens to the command. */
 enum dsm_action {
-	DSM_ACTION_OK,          /* done, give the result up */
-	DSM_ACTION_RETRY_SAME,  /* again on the same path */
-	DSM_ACTION_RETRY_OTHER, /* again on another path; this one is kept */
-	DSM_ACTION_FAIL_PATH,   /* path failed; again on another; the checker brings it back */
-	DSM_ACTION_LUN_GONE,    /* as FAIL_PATH, and the path must prove its identity to return */
-	DSM_ACTION_PG_REFRESH,  /* ALUA state is not as thought: again elsewhere, uncounted */
-	DSM_ACTION_BUSY,        /* again on the same path with back-off; no path failure */
-	DSM_ACTION_CALLER,      /* the unit's own answer: give ->error up, no other path */
-	DSM_ACTION_RESV_CHECK,  /* reservation conflict: look at the keys first, else ->error */
-	DSM_ACTION_PREEMPT_UA,  /* registrations preempted: hold until the keys were looked at */
-	DSM_ACTION_START_UNIT,  /* START STOP UNIT if the administrator allows it, else FAIL_PATH */
-	DSM_ACTION_READ_BACK,   /* outcome unknown and not repeatable: find out, else ->error */
+	DSM_ACTION_OK,          /* complete the command successfully */
+	DSM_ACTION_RETRY_SAME,  /* retry on the same path */
+	DSM_ACTION_RETRY_OTHER, /* retry on another path; do not fail this one */
+	DSM_ACTION_FAIL_PATH,   /* fail the path until a check succeeds; retry on another */
+	DSM_ACTION_LUN_GONE,    /* like FAIL_PATH, and reread the WWID before reuse */
+	DSM_ACTION_PG_REFRESH,  /* ALUA state changed: retry on another path, bounded by time */
+	DSM_ACTION_BUSY,        /* retry on the same path with backoff; no path failure */
+	DSM_ACTION_CALLER,      /* error from the LUN: return ->error, no failover */
+	DSM_ACTION_RESV_CHECK,  /* reservation conflict: check the keys, or return ->error */
+	DSM_ACTION_PREEMPT_UA,  /* registrations preempted: hold until the keys are checked */
+	DSM_ACTION_START_UNIT,  /* START STOP UNIT if allowed, otherwise FAIL_PATH */
+	DSM_ACTION_READ_BACK,   /* outcome unknown, not repeatable: read back, or return ->error */
 };
 
-/** What else must happen, whatever becomes of the command; bits. */
+/** Side effects that apply regardless of what happens to the command, as bits. */
 enum dsm_event_flag {
-	DSM_EVENT_IDENT = 1 << 0,       /* re-read VPD 83h/80h soon, I/O goes on */
-	DSM_EVENT_IDENT_FIRST = 1 << 1, /* the same before any further I/O on this path */
+	DSM_EVENT_IDENT = 1 << 0,       /* reread VPD 83h and 80h soon; I/O continues */
+	DSM_EVENT_IDENT_FIRST = 1 << 1, /* reread them before any more I/O on this path */
 	DSM_EVENT_CAPACITY = 1 << 2,    /* READ CAPACITY */
 	DSM_EVENT_LUNS = 1 << 3,        /* REPORT LUNS on this session */
-	DSM_EVENT_RESV_CHECK = 1 << 4,  /* look at keys and reservation of this unit */
-	DSM_EVENT_PG_REFRESH = 1 << 5,  /* REPORT TARGET PORT GROUPS, once per unit */
-	DSM_EVENT_NEXUS_LOSS = 1 << 6,  /* target forgot our nexus */
-	DSM_EVENT_RESET = 1 << 7,       /* unit or target was reset or powered on */
+	DSM_EVENT_RESV_CHECK = 1 << 4,  /* reread the LUN's keys and reservation */
+	DSM_EVENT_PG_REFRESH = 1 << 5,  /* REPORT TARGET PORT GROUPS, once per LUN */
+	DSM_EVENT_NEXUS_LOSS = 1 << 6,  /* the target reported an I_T nexus loss */
+	DSM_EVENT_RESET = 1 << 7,       /* the LUN or target was reset or powered on */
 	DSM_EVENT_QUEUE_FULL = 1 << 8,  /* shrink the queue depth of this nexus */
-	DSM_EVENT_READ_ONLY = 1 << 9,   /* unit is write protected now */
-	DSM_EVENT_MEDIUM = 1 << 10,     /* medium error or medium gone */
+	DSM_EVENT_READ_ONLY = 1 << 9,   /* the LUN is now write protected */
+	DSM_EVENT_MEDIUM = 1 << 10,     /* medium error, or no medium */
 	DSM_EVENT_SPACE = 1 << 11,      /* thin provisioning threshold or exhaustion */
-	DSM_EVENT_HEALTH = 1 << 12,     /* failure predicted, recovered error worth a line */
-	DSM_EVENT_PATH_ERROR = 1 << 13, /* counts toward the error rate of this path */
-	DSM_EVENT_ATTENTION = 1 << 14,  /* a unit attention worth a line in the journal */
+	DSM_EVENT_HEALTH = 1 << 12,     /* failure prediction, warning or deferred error */
+	DSM_EVENT_PATH_ERROR = 1 << 13, /* adds to the error rate of this path */
+	DSM_EVENT_ATTENTION = 1 << 14,  /* a unit attention that should be logged */
 	DSM_EVENT_STANDBY = 1 << 15,    /* this path's group is standby now */
 	DSM_EVENT_UNAVAILABLE = 1 << 16, /* this path's group is unavailable or offline now */
-	DSM_EVENT_NOT_OWNER = 1 << 17,   /* reads and writes go through another controller now */
+	DSM_EVENT_NOT_OWNER = 1 << 17,   /* another controller now owns the LUN */
 };
-/** After these any LUN of the target may lead to another unit than before. */
+/** After these events, any LUN number of the target may map to a different logical unit. */
 #define DSM_EVENTS_DOUBT (DSM_EVENT_IDENT_FIRST | DSM_EVENT_LUNS)
 
-/** A rule of the table; constant, lives for ever. */
+/** One rule of the table; constant, with static lifetime. */
 struct dsm_rule {
-	const char *name;     /* for people: "not ready: becoming ready" */
+	const char *name;     /* human-readable: "not ready: becoming ready" */
 	uint8_t commands;     /* mask of enum dsm_command_class it applies to */
 	uint8_t transport;    /* enum dsm_transport */
 	uint8_t status;       /* enum scsi_status */
 	uint8_t key_first, key_last, asc_first, asc_last, ascq_first, ascq_last; /* inclusive */
 	uint8_t sense;        /* enum dsm_rule_sense */
 	uint8_t action;       /* enum dsm_action */
-	uint8_t then;         /* enum dsm_action when ->retries or ->window_ms are used up */
-	uint8_t retries;      /* how often ->action is repeated; 0: other bounds only */
-	int error;            /* positive errno for the caller, in the end; 0 only for OK */
-	uint32_t delay_ms;    /* before each repetition */
-	uint32_t window_ms;   /* repeat no longer than this in a row; 0: other bounds only */
+	uint8_t then;         /* enum dsm_action once ->retries or ->window_ms is exhausted */
+	uint8_t retries;      /* maximum retries of ->action; 0: only other limits apply */
+	int error;            /* positive errno if the command finally fails; 0 only for OK */
+	uint32_t delay_ms;    /* before each retry */
+	uint32_t window_ms;   /* time limit for consecutive retries; 0: only other limits apply */
 	uint32_t events;      /* mask of enum dsm_event_flag */
 };
 
-/** What a rule wants of the sense data. */
+/** The sense data that a rule matches. */
 enum dsm_rule_sense {
-	DSM_RULE_ANY_SENSE, /* rule looks at transport and status only */
-	DSM_RULE_NO_SENSE,  /* none valid */
-	DSM_RULE_DEFERRED,  /* valid, about an earlier command */
-	DSM_RULE_CURRENT,   /* valid, key/asc/ascq inside the ranges */
+	DSM_RULE_ANY_SENSE, /* any: only transport and status are compared */
+	DSM_RULE_NO_SENSE,  /* no valid sense data */
+	DSM_RULE_DEFERRED,  /* a deferred error, from an earlier command */
+	DSM_RULE_CURRENT,   /* a current error with key, asc and ascq in the ranges */
 };
 
 /**
- * dsm_classify - the rule for an outcome.
+ * dsm_classify - return the rule for @outcome.
  *
- * Total: every outcome has a rule; what nobody described is given to the caller (EIO) or, with
- * an unknown status, fails the path. Never NULL, never blocks. About 100 comparisons.
+ * Every outcome has a rule. Unlisted sense codes use the default rule of their sense key, and an
+ * unknown status fails the path. Never returns NULL and never blocks. Takes up to about 100
+ * comparisons.
  */
 const struct dsm_rule *dsm_classify(const struct dsm_outcome *outcome);
 
-/** dsm_classify_sense - the same for a read that ended in CHECK CONDITION with this sense. */
+/** dsm_classify_sense - return the rule for a read that got CHECK CONDITION with this sense. */
 const struct dsm_rule *dsm_classify_sense(uint8_t key, uint8_t asc, uint8_t ascq);
 
-/** The table, for tests and documentation; NULL behind its end. */
+/** Return rule @index, or NULL beyond the last. For tests and documentation. */
 const struct dsm_rule *dsm_rule_at(size_t index);
 
-/** The word for logs; static storage, never NULL. */
+/** Return the name of @action for logs; static storage, never NULL. */
 const char *dsm_action_name(enum dsm_action action);
 
-/* Our limits, beside those of the rules. */
-#define DSM_LOSSES_MAX 256         /* a command that lost this many paths is poison */
-#define DSM_ATTEMPTS_MAX 250       /* repetitions of all kinds, path losses not counted */
-#define DSM_OTHER_MAX 8            /* moves to another path, where the rule has no number */
-#define DSM_BUSY_DELAY_MAX_MS 2000 /* the back-off of BUSY doubles up to this */
+/* pathd's limits, in addition to those of the rules. */
+#define DSM_LOSSES_MAX 256         /* a command that hit this many path failures is failed */
+#define DSM_ATTEMPTS_MAX 250       /* retries of all kinds, excluding path failures */
+#define DSM_OTHER_MAX 8            /* retries on another path if the rule sets no limit */
+#define DSM_BUSY_DELAY_MAX_MS 2000 /* the BUSY backoff doubles up to this */
 #define DSM_HOLDS_MAX 4            /* reservation checks that one command waits for */
-#define DSM_REVISIT_DELAY_MS 100   /* before "another path" is one that was tried already */
-#define DSM_TRANSITION_MS 60000    /* ALUA transition time where the unit reports none */
+#define DSM_REVISIT_DELAY_MS 100   /* delay before retrying on a path already tried */
+#define DSM_TRANSITION_MS 60000    /* ALUA transition time if the LUN reports none */
 
-/** Counters of one command; zeroed when it is first sent. 12 bytes. */
+/** Retry counters of one command; zeroed when it is first sent. 12 bytes. */
 struct dsm_attempts {
-	uint32_t since_ms;  /* low half of the monotonic time when ->rule was first met in a row */
-	uint16_t losses;    /* paths failed under it */
+	uint32_t since_ms;  /* low 32 bits of the monotonic time when ->rule began to match */
+	uint16_t losses;    /* path failures during this command */
 	uint8_t rule;       /* index of the last rule; valid if met */
-	uint8_t same;       /* repetitions on the same path in a row for ->rule */
-	uint8_t other;      /* moves to another path in a row for ->rule */
-	uint8_t total;      /* repetitions of any kind but losses */
-	uint8_t holds;      /* for reservation checks */
+	uint8_t same;       /* consecutive retries on the same path for ->rule */
+	uint8_t other;      /* consecutive retries on another path for ->rule */
+	uint8_t total;      /* all retries except those after path failures */
+	uint8_t holds;      /* waits for a reservation check */
 	bool met;           /* ->rule and ->since_ms are valid */
 };
 
 /**
- * The administrator's word in the place of a rule's ->retries and ->delay_ms, where a rule repeats a command a
- * number of times. Unit attentions, which are news and no errors, and what is bounded by time are not touched.
+ * The administrator's overrides for ->retries and ->delay_ms of rules that have a retry count. They
+ * do not apply to unit attentions, which are notifications rather than errors, or to rules that are
+ * bounded by time.
  */
 struct dsm_retries {
-	uint32_t count;       /* 1 .. DSM_RETRIES_MAX; 0: the rule's */
-	uint32_t interval_ms; /* 1 .. DSM_RETRY_INTERVAL_MAX_MS; 0: the rule's */
+	uint32_t count;       /* 1 .. DSM_RETRIES_MAX; 0: use the rule's value */
+	uint32_t interval_ms; /* 1 .. DSM_RETRY_INTERVAL_MAX_MS; 0: use the rule's value */
 };
-#define DSM_RETRIES_MAX 30 /* our limits: all of them fit into the time that a command has */
+#define DSM_RETRIES_MAX 30 /* pathd's limits: all retries fit within a command's deadline */
 #define DSM_RETRY_INTERVAL_MAX_MS 5000
 
-/** What the caller of dsm_decide() can offer. */
+/** Context that the caller supplies to dsm_decide(). */
 struct dsm_choices {
 	uint64_t now_ms;
 	uint64_t deadline_ms;     /* of the command; valid if has_deadline */
-	bool has_deadline;        /* false: queue for ever */
-	bool can_check_resv;      /* somebody handles DSM_STEP_HOLD */
-	unsigned int other_paths; /* usable paths besides the one that answered */
-	uint32_t transition_ms;   /* ALUA transition time of the unit; 0: 60 s */
+	bool has_deadline;        /* false: queue indefinitely */
+	bool can_check_resv;      /* the caller handles DSM_STEP_HOLD */
+	unsigned int other_paths; /* usable paths other than the one just used */
+	uint32_t transition_ms;   /* ALUA transition time of the LUN; 0: 60 s */
 	struct dsm_retries retries;
 };
 
 enum dsm_step_kind {
-	DSM_STEP_DONE,      /* give the result up as success */
-	DSM_STEP_FAIL,      /* give ->error up */
-	DSM_STEP_SAME,      /* send on the same path at ->at_ms (now if <= now) */
-	DSM_STEP_OTHER,     /* send on another path (or the same, if there is none) at ->at_ms */
-	DSM_STEP_FAIL_PATH, /* fail this path, then as OTHER (queue if no path is left) */
-	DSM_STEP_HOLD,      /* keep until the reservation check is over, then send as OTHER */
-	DSM_STEP_READ_BACK, /* outcome unknown and not repeatable: find out, or give ->error up */
+	DSM_STEP_DONE,      /* complete successfully */
+	DSM_STEP_FAIL,      /* complete with ->error */
+	DSM_STEP_SAME,      /* resend on the same path at ->at_ms, which may be now */
+	DSM_STEP_OTHER,     /* resend on another path, or the only one, at ->at_ms */
+	DSM_STEP_FAIL_PATH, /* fail this path, then like OTHER; queue if no path is left */
+	DSM_STEP_HOLD,      /* hold until the reservation check finishes, then like OTHER */
+	DSM_STEP_READ_BACK, /* outcome unknown, not repeatable: read back, or return ->error */
 };
 
 struct dsm_step {
@@ -195,13 +198,13 @@ struct dsm_step {
 };
 
 /**
- * dsm_decide - bounded: what to do now with the command, given how often it was tried.
+ * dsm_decide - choose the next step for a command, based on @rule and its previous retries.
  * @attempts: updated
  *
- * A repetition that would start after the deadline is a FAIL with the rule's error, so is one
- * after an answer that did not come in time. Connection losses are bounded by DSM_LOSSES_MAX.
- * Whoever sends WRITE class commands again after an unknown outcome must first make the old nexus
- * harmless (see plane.h).
+ * Returns DSM_STEP_FAIL with the rule's error if a retry would start after the deadline, or if the
+ * command timed out and the deadline has passed. DSM_LOSSES_MAX bounds connection losses. Before
+ * resending a DSM_COMMAND_WRITE whose outcome is unknown, the caller must drain the writes of the
+ * old nexus (see plane.h).
  */
 struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class command,
 			   struct dsm_attempts *attempts, const struct dsm_choices *choices);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Options that a login can have of its own, one row each. pathctl, the interface, the database and the
- * order of sources read them here; what an option does is in pathd/sessions/options.c. User and secrets
- * are none of these: they always go together.
+ * Table of per-login options. pathctl, the Varlink interface, the state database and the code that
+ * merges option sources all use it; pathd/sessions/options.c implements the options. The user name
+ * and secrets are not in the table, because they are always set together.
  */
 #pragma once
 
@@ -14,10 +14,14 @@
 /*
  * ROW(NAME, number, option, member, column, least, most, words, value, help)
  *
- * number: bit and place of the value, in the database, too: it never changes and is never used again. Free
- *	are those from 11 to 30.
- * option: of pathctl; member: of LoginOptions in org.pathd.varlink; column: of the database, made by itself
- * words: for a value that is one, else NULL; value and help: for `pathctl login --help`
+ * - number: bit in the mask and index of the value, also in the database. Never change or reuse
+ *   one. 11 to 30 are free.
+ * - option: name in pathctl
+ * - member: field of LoginOptions in org.pathd.varlink
+ * - column: database column, created automatically
+ * - least, most: range of the value
+ * - words: names of the values for an enumerated option, otherwise NULL
+ * - value, help: texts for `pathctl login --help`
  */
 /* clang-format off */
 #define LOGIN_OPTION_ROWS(ROW)                                                                       \
@@ -44,7 +48,7 @@ enum login_option_number {
 	LOGIN_NUMBERS = 32
 };
 
-/** Options of one source. Zeroed: nothing said. */
+/** The options from one source. Zeroed means that none is set. */
 struct login_values {
 	uint32_t given; /* bits 1 << number */
 	uint32_t values[LOGIN_NUMBERS];
@@ -57,16 +61,16 @@ struct login_option {
 	const char *column;
 	uint32_t least;
 	uint32_t most;
-	const char *const *words; /* by value: 0 .. most */
+	const char *const *words; /* names, indexed by value 0 .. most */
 };
 
-/** By enum iscsi_digest_offer. */
+/** Indexed by enum iscsi_digest_offer. */
 static const char *const login_digests[] = { "none", "prefer-none", "prefer-crc32c", "crc32c" };
 
-/** Which units of the target get paths. */
+/** Which LUNs of the target get paths. */
 enum login_scan_which {
-	LOGIN_SCANS_ALL,    /* but those that were detached */
-	LOGIN_SCANS_WANTED, /* that were attached, by command or by a scan of the kernel's host */
+	LOGIN_SCANS_ALL,    /* all except detached LUNs */
+	LOGIN_SCANS_WANTED, /* only LUNs attached by command or by a scan of the SCSI host */
 };
 
 static const char *const login_scans[] = { "all", "wanted" };
@@ -92,18 +96,18 @@ static inline void login_set(struct login_values *values, enum login_option_numb
 	values->values[number] = value;
 }
 
-/** A source that gives one option. */
+/** Initializer for a struct login_values with one option set. */
 #define LOGIN_ONE(name, value) \
 	{ .given = UINT32_C(1) << LOGIN_##name, .values = { [LOGIN_##name] = (value) } }
 
-/** login_value - the one that was given, or @otherwise. */
+/** login_value - return the option's value, or @otherwise if it is not set. */
 static inline uint32_t login_value(const struct login_values *values,
 				   enum login_option_number number, uint32_t otherwise)
 {
 	return login_has(values, number) ? values->values[number] : otherwise;
 }
 
-/** login_word_format - the interface writes prefer-none as prefer_none. */
+/** login_word_format - convert a value name to its Varlink form: prefer-none to prefer_none. */
 static inline void login_word_format(const char *word, char *out, size_t size)
 {
 	snprintf(out, size, "%s", word);

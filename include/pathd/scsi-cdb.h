@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * SCSI command descriptor blocks as this initiator builds them, and the 8-byte LUN of SAM.
- * Every builder writes the whole block (unused bytes zero) into 16 bytes and returns the length of
- * the block: 6, 10, 12 or 16. Nothing here allocates or blocks.
+ * Builders for SCSI command descriptor blocks (CDBs), and helpers for 8-byte SAM LUNs. Every
+ * builder fills all 16 bytes, zeroing unused ones, and returns the CDB length: 6, 10, 12 or 16.
+ * Nothing here allocates or blocks.
  * Source: SPC-4 (commands for all device types), SBC-3 (direct access), SAM-5 (LUN structures).
  */
 #pragma once
@@ -14,7 +14,7 @@
 
 #include "base/bytes.h"
 
-#define SCSI_CDB_SIZE 16 /* room for the longest block built here; iSCSI's CDB field */
+#define SCSI_CDB_SIZE 16 /* the longest CDB built here, and the size of iSCSI's CDB field */
 
 enum scsi_opcode {
 	SCSI_TEST_UNIT_READY = 0x00,
@@ -79,14 +79,14 @@ static inline unsigned int scsi_cdb_write_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_
 	return 16;
 }
 
-/** READ (10); for units that refuse READ (16). @lba < 2^32, @blocks < 2^16. */
+/** READ (10), for LUNs that reject READ (16). @lba < 2^32, @blocks < 2^16. */
 unsigned int scsi_cdb_read_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba, uint16_t blocks, bool fua);
 /** WRITE (10); same limits. */
 unsigned int scsi_cdb_write_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba, uint16_t blocks, bool fua);
 
 /** TEST UNIT READY. */
 unsigned int scsi_cdb_test_unit_ready(uint8_t cdb[SCSI_CDB_SIZE]);
-/** REQUEST SENSE; @descriptor asks for descriptor format. */
+/** REQUEST SENSE; @descriptor requests descriptor format. */
 unsigned int scsi_cdb_request_sense(uint8_t cdb[SCSI_CDB_SIZE], uint8_t allocation_bytes,
 				    bool descriptor);
 /** Standard INQUIRY. */
@@ -94,31 +94,34 @@ unsigned int scsi_cdb_inquiry(uint8_t cdb[SCSI_CDB_SIZE], uint16_t allocation_by
 /** INQUIRY for vital product data page @page. */
 unsigned int scsi_cdb_inquiry_vpd(uint8_t cdb[SCSI_CDB_SIZE], uint8_t page,
 				  uint16_t allocation_bytes);
-/** READ CAPACITY (10); 8 bytes come back. */
+/** READ CAPACITY (10); the response has 8 bytes. */
 unsigned int scsi_cdb_read_capacity_10(uint8_t cdb[SCSI_CDB_SIZE]);
-/** READ CAPACITY (16); 32 bytes come back. */
+/** READ CAPACITY (16); the response has 32 bytes. */
 unsigned int scsi_cdb_read_capacity_16(uint8_t cdb[SCSI_CDB_SIZE], uint32_t allocation_bytes);
-/** REPORT LUNS, select report 00h (all but well-known); @allocation_bytes >= 16. */
+/** REPORT LUNS with SELECT REPORT 00h (no well-known LUNs); @allocation_bytes >= 16. */
 unsigned int scsi_cdb_report_luns(uint8_t cdb[SCSI_CDB_SIZE], uint32_t allocation_bytes);
 /** MODE SENSE (6) of current values without block descriptors. */
 unsigned int scsi_cdb_mode_sense_6(uint8_t cdb[SCSI_CDB_SIZE], uint8_t page,
 				   uint8_t allocation_bytes);
-/** MODE SENSE (10); for units that refuse the short one. */
+/** MODE SENSE (10), for LUNs that reject MODE SENSE (6). */
 unsigned int scsi_cdb_mode_sense_10(uint8_t cdb[SCSI_CDB_SIZE], uint8_t page,
 				    uint16_t allocation_bytes);
-/** REPORT TARGET PORT GROUPS; @extended asks for the extended parameter data format. */
+/** REPORT TARGET PORT GROUPS; @extended requests the extended parameter data format. */
 unsigned int scsi_cdb_report_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE],
 						uint32_t allocation_bytes, bool extended);
 #define SCSI_STPG_BYTES 8
-/** SET TARGET PORT GROUPS and its @data: this one active/optimized, the others as the unit sees fit. */
+/**
+ * SET TARGET PORT GROUPS and its parameter list @data: make @group_id active/optimized. The target
+ * chooses the states of the other groups.
+ */
 unsigned int scsi_cdb_set_target_port_groups(uint8_t cdb[SCSI_CDB_SIZE], uint8_t data[SCSI_STPG_BYTES],
 					     uint16_t group_id);
-/** START STOP UNIT with START=@start, power condition 0, waits for the end (IMMED=0). */
+/** START STOP UNIT with START=@start and power condition 0; waits for completion (IMMED=0). */
 unsigned int scsi_cdb_start_stop(uint8_t cdb[SCSI_CDB_SIZE], bool start);
 /** SYNCHRONIZE CACHE of @blocks at @lba; 0 blocks: to the end of the medium. */
 unsigned int scsi_cdb_synchronize_cache_10(uint8_t cdb[SCSI_CDB_SIZE], uint32_t lba,
 					   uint16_t blocks);
-/** SYNCHRONIZE CACHE (16), the same. */
+/** SYNCHRONIZE CACHE (16), with the same arguments. */
 unsigned int scsi_cdb_synchronize_cache_16(uint8_t cdb[SCSI_CDB_SIZE], uint64_t lba,
 					   uint32_t blocks);
 /** WRITE SAME (16); @flags are SCSI_WRITE_SAME_*. Without NDOB one block of data-out follows. */
@@ -133,48 +136,48 @@ struct scsi_unmap_range {
 
 /** Bytes of an UNMAP parameter list with @ranges descriptors. */
 #define SCSI_UNMAP_LIST_BYTES(ranges) (8 + 16 * (size_t)(ranges))
-#define SCSI_UNMAP_RANGES_MAX 4095 /* what the 16-bit length fields can carry */
+#define SCSI_UNMAP_RANGES_MAX 4095 /* limited by the 16-bit length fields */
 
 /** UNMAP; the parameter list of that many bytes follows as data-out. */
 unsigned int scsi_cdb_unmap(uint8_t cdb[SCSI_CDB_SIZE], uint16_t parameter_list_bytes);
 /**
- * scsi_unmap_list_encode - the parameter list that follows as data-out.
+ * scsi_unmap_list_encode - encode the UNMAP parameter list.
  * @out: at least SCSI_UNMAP_LIST_BYTES(@count) bytes
  * @count: 1 .. SCSI_UNMAP_RANGES_MAX
  *
- * Returns the length, or 0 when @count or @size does not fit.
+ * Returns the length, or 0 if @count is out of range or @size is too small.
  */
 size_t scsi_unmap_list_encode(uint8_t *out, size_t size, const struct scsi_unmap_range *ranges,
 			      size_t count);
 
 /*
- * LUNs. Everywhere in pathd a LUN is the 8 bytes of SAM read as a big-endian uint64_t ("SAM LUN"),
- * and goes back to the target in the form in which it was told. The number is for people.
+ * pathd always stores a LUN as the 8 bytes defined by SAM, read as a big-endian uint64_t ("SAM
+ * LUN"), and sends it in the form that the target reported. The LUN number is for users.
  */
-#define SCSI_LUN_NUMBER_MAX 16383 /* what one level of flat addressing can carry */
+#define SCSI_LUN_NUMBER_MAX 16383 /* maximum for single-level flat space addressing */
 
-/** Peripheral addressing below 256, else flat. @number <= SCSI_LUN_NUMBER_MAX. */
+/** Encode @number <= SCSI_LUN_NUMBER_MAX: peripheral addressing below 256, otherwise flat. */
 static inline uint64_t scsi_lun_from_number(uint32_t number)
 {
 	return (uint64_t)(number < 256 ? number : number | 0x4000) << 48;
 }
 
 /**
- * scsi_lun_number - the number people use for @lun.
+ * scsi_lun_number - convert @lun to the LUN number that users see.
  *
- * Returns 0 and the number, above SCSI_LUN_NUMBER_MAX only with extended addressing; or -EINVAL
- * (@number untouched) for a well-known, multi-level or otherwise addressed LUN, which pathd shows
- * in hexadecimal and does not use.
+ * Returns 0 and sets @number, which exceeds SCSI_LUN_NUMBER_MAX only with extended addressing.
+ * Returns -EINVAL and leaves @number unchanged for a well-known or multi-level LUN or another
+ * addressing method. pathd prints such LUNs in hexadecimal and does not use them.
  */
 int scsi_lun_number(uint64_t lun, uint32_t *number);
 
-/** A LUN as it goes over the wire. */
+/** Encode a LUN in wire format. */
 static inline void scsi_lun_encode(uint8_t bytes[8], uint64_t lun)
 {
 	put_be64(bytes, lun);
 }
 
-/** And back. */
+/** Decode a LUN from wire format. */
 static inline uint64_t scsi_lun_decode(const uint8_t bytes[8])
 {
 	return get_be64(bytes);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * PERSISTENT RESERVE IN and OUT: command blocks, parameter lists, and what comes back. Decoders
- * check every length against what really came; targets do send garbage here. Nothing allocates or
- * blocks.
+ * PERSISTENT RESERVE IN and OUT: CDBs, parameter lists and response decoders. The decoders check
+ * every length against the data actually received, because targets do send malformed responses.
+ * Nothing allocates or blocks.
  * Source: SPC-4, "PERSISTENT RESERVE IN command", "PERSISTENT RESERVE OUT command", "TransportID
  * identifiers".
  */
@@ -33,7 +33,7 @@ enum scsi_pr_out {
 	SCSI_PR_REGISTER_AND_IGNORE = 0x06,
 };
 
-/** Reservation types. 0, 2 and 4 are obsolete; 0 stands for "none" here. */
+/** Reservation types. 0, 2 and 4 are obsolete; pathd uses 0 for "none". */
 enum scsi_pr_type {
 	SCSI_PR_TYPE_NONE = 0,
 	SCSI_PR_WRITE_EXCLUSIVE = 1,
@@ -44,52 +44,52 @@ enum scsi_pr_type {
 	SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS = 8,
 };
 
-/** Every registered nexus holds the reservation. */
+/** Whether every registered nexus is a holder of the reservation. */
 static inline bool scsi_pr_type_all_hold(enum scsi_pr_type type)
 {
 	return type == SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS ||
 	       type == SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS;
 }
 
-/** Every registered nexus may read and write: what several paths at once need. */
+/** Whether every registered nexus may read and write, as using several paths at a time requires. */
 static inline bool scsi_pr_type_shared(enum scsi_pr_type type)
 {
 	return type >= SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
 }
 
-/** "write-exclusive-registrants", … as commands and pathd.conf take it; "none"; never NULL. */
+/** Return the name used in commands and pathd.conf, or "none"; never NULL. */
 const char *scsi_pr_type_name(enum scsi_pr_type type);
-/** By name, by number, or by the short names WE, EA, WERO, EARO, WEAR, EAAR; -EINVAL: no such. */
+/** Parse a type name, number or abbreviation (WE, EA, WERO, EARO, WEAR, EAAR). 0 or -EINVAL. */
 int scsi_pr_type_parse(const char *text, enum scsi_pr_type *type);
 
-/** @allocation_bytes >= 8. Returns the length of the block, as all of scsi-cdb.h. */
+/** PERSISTENT RESERVE IN; @allocation_bytes >= 8. Returns the CDB length, as in scsi-cdb.h. */
 unsigned int scsi_cdb_pr_in(uint8_t cdb[SCSI_CDB_SIZE], enum scsi_pr_in action,
 			    uint16_t allocation_bytes);
-/** Scope LU; @type matters for RESERVE, RELEASE and the PREEMPTs. */
+/** PERSISTENT RESERVE OUT with LU scope. RESERVE, RELEASE and both PREEMPTs use @type. */
 unsigned int scsi_cdb_pr_out(uint8_t cdb[SCSI_CDB_SIZE], enum scsi_pr_out action,
 			     enum scsi_pr_type type, uint32_t parameter_bytes);
 
 #define SCSI_PR_OUT_BYTES 24
-#define SCSI_PR_IN_MAX 8192 /* most we ask for: 1023 keys; targets cap there */
+#define SCSI_PR_IN_MAX 8192 /* allocation length: 1023 keys, which is also targets' limit */
 
 struct scsi_pr_parameters {
-	uint64_t key;         /* RESERVATION KEY: our present one; 0: not registered */
-	uint64_t service_key; /* SERVICE ACTION RESERVATION KEY: new one, or the victim's */
+	uint64_t key;         /* RESERVATION KEY: the current key; 0: not registered */
+	uint64_t service_key; /* SERVICE ACTION RESERVATION KEY: new key, or key to preempt */
 	bool all_target_ports;
-	bool aptpl;           /* keep over power loss */
+	bool aptpl;           /* persist through power loss */
 };
 
-/** scsi_pr_parameters_encode - the basic parameter list of PERSISTENT RESERVE OUT; cannot fail. */
+/** scsi_pr_parameters_encode - encode the basic PERSISTENT RESERVE OUT parameter list. */
 void scsi_pr_parameters_encode(uint8_t out[SCSI_PR_OUT_BYTES],
 			       const struct scsi_pr_parameters *parameters);
 
-/** READ KEYS. ->count keys begin at data + 8; see scsi_pr_key_at(). */
+/** READ KEYS response. ->count keys start at data + 8; see scsi_pr_key_at(). */
 struct scsi_pr_keys {
 	uint32_t generation;
-	uint32_t total; /* registrations the unit has */
-	uint32_t count; /* that came; less than total: ask again with more room */
+	uint32_t total; /* registrations on the LUN */
+	uint32_t count; /* keys received; if less than total, retry with a larger buffer */
 };
-/** 0, or -EPROTO: shorter than its header. */
+/** Decode READ KEYS. Returns 0, or -EPROTO if the data is shorter than its header. */
 int scsi_pr_keys_decode(const uint8_t *data, size_t length, struct scsi_pr_keys *out);
 static inline uint64_t scsi_pr_key_at(const uint8_t *data, uint32_t index)
 {
@@ -99,19 +99,19 @@ static inline uint64_t scsi_pr_key_at(const uint8_t *data, uint32_t index)
 struct scsi_pr_reservation {
 	uint32_t generation;
 	enum scsi_pr_type type; /* NONE: there is no reservation */
-	uint64_t key;           /* of the holder; 0 for the types that all registrants hold */
+	uint64_t key;           /* the holder's key; 0 for all-registrants types */
 };
-/** 0, or -EPROTO. A scope other than the logical unit, or an unknown type, is -EPROTO too. */
+/** Decode READ RESERVATION. Returns 0, or -EPROTO for short data, non-LU scope or unknown type. */
 int scsi_pr_reservation_decode(const uint8_t *data, size_t length, struct scsi_pr_reservation *out);
 
 struct scsi_pr_capabilities {
 	bool type_mask_valid;
-	uint16_t types; /* bit N: type N can be reserved; valid if type_mask_valid */
+	uint16_t types; /* bit N: type N is supported; valid if type_mask_valid */
 	bool aptpl_capable;
 	bool aptpl_active;
 	bool all_target_ports;
 	bool specify_initiator_ports;
-	bool compatible_reservation_handling; /* RESERVE(6) by a registrant is GOOD, no effect */
+	bool compatible_reservation_handling; /* a registrant's RESERVE(6) is a GOOD no-op */
 };
 int scsi_pr_capabilities_decode(const uint8_t *data, size_t length,
 				struct scsi_pr_capabilities *out);
@@ -126,16 +126,18 @@ struct scsi_pr_registration {
 	bool all_target_ports;
 	uint16_t relative_port;  /* valid unless all_target_ports */
 	uint8_t protocol;        /* 5: iSCSI */
-	char initiator[SCSI_PR_INITIATOR_SIZE]; /* iSCSI node name; else the port's id in hex */
+	/* iSCSI name; for other protocols the port ID in hex */
+	char initiator[SCSI_PR_INITIATOR_SIZE];
 	bool has_isid;           /* iSCSI format 01b */
 	uint8_t isid[6];
 };
 
 /**
- * scsi_pr_status_next - the registration at *@offset, which moves behind it.
- * @offset: 0 at first
+ * scsi_pr_status_next - decode the registration at *@offset and advance @offset.
+ * @offset: 0 for the first call
  *
- * Returns 1 and *out, 0 at the end, -EPROTO when the rest cannot be read.
+ * Returns 1 and fills *@out, 0 after the last registration, or -EPROTO if the remaining data is
+ * truncated or malformed.
  */
 int scsi_pr_status_next(const uint8_t *data, size_t length, size_t *offset,
 			struct scsi_pr_registration *out);

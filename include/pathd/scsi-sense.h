@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Sense data, fixed and descriptor format, from bytes that a target chose.
+ * Decoder for fixed and descriptor format sense data. The input is untrusted.
  * Source: SPC-4, "Sense data", "Descriptor format sense data", "Fixed format sense data".
  */
 #pragma once
@@ -28,11 +28,11 @@ enum scsi_sense_key {
 };
 
 struct scsi_sense {
-	bool valid;           /* false: there was no usable sense; nothing else counts */
+	bool valid;           /* false: no usable sense data; ignore the other fields */
 	bool deferred;        /* response codes 71h, 73h: about an earlier command */
-	bool truncated;       /* asc/ascq or a descriptor lay behind the end of the data */
+	bool truncated;       /* asc, ascq or a descriptor is incomplete */
 	uint8_t key;          /* enum scsi_sense_key, 0 .. 15 */
-	uint8_t asc;          /* 0 when truncated before it */
+	uint8_t asc;          /* 0 if the data is too short */
 	uint8_t ascq;
 	bool has_information; /* INFORMATION valid: usually the first bad LBA */
 	uint64_t information;
@@ -41,19 +41,20 @@ struct scsi_sense {
 };
 
 /**
- * scsi_sense_decode - read sense data (without iSCSI's 2-byte SenseLength in front).
- * @bytes: may be NULL when @length is 0
- * @out: always written whole; ->valid tells if there was sense
+ * scsi_sense_decode - decode sense data, without iSCSI's 2-byte SenseLength prefix.
+ * @bytes: may be NULL if @length is 0
+ * @out: always completely written
  *
- * Returns ->valid. Short, foreign or absurd data never reads beyond @length.
+ * Returns @out->valid. Never reads beyond @length, even for short, vendor-specific or malformed
+ * data.
  */
 bool scsi_sense_decode(const uint8_t *bytes, size_t length, struct scsi_sense *out);
 
 /**
- * scsi_sense_format - "6/29/00 power on, reset, or bus device reset occurred" for logs.
+ * scsi_sense_format - format sense data for logs: "6/29/01 power on occurred".
  *
- * Returns the length as snprintf does. Texts exist for the codes of the verdict table; others
- * show the three numbers and the name of the key.
+ * Returns the length, like snprintf(). The codes used in dsm/rules.c have descriptions; for other
+ * codes it prints the three numbers and the name of the sense key.
  */
 int scsi_sense_format(const struct scsi_sense *sense, char *text, size_t size);
 
