@@ -42,9 +42,12 @@ static void json_putp(struct json_object **object)
 	json_object_put(*object);
 }
 
-/* ---- which units ---- */
+/* ---- map selection ---- */
 
-/* Calls @visit for each map in ->luns, in their order, or once with NULL for all protected ones. */
+/*
+ * Calls @visit for each map in the "luns" option, in order. If the option is empty, calls it once
+ * with NULL, which selects all maps that use reservations.
+ */
 static int for_maps(struct agent *agent,
 		    int (*visit)(struct agent *, const char *map, void *owner, struct fault *),
 		    void *owner, struct fault *fault)
@@ -71,7 +74,10 @@ static int change_one(struct agent *agent, const char *map, void *owner, struct 
 	code = reservation_change(agent->options.socket, &change, left_ms(agent), fault);
 	if (code != -EKEYREVOKED || strcmp(change.action, "unfence") != 0)
 		return code;
-	/* The node learned only by this that it is fenced: what it had under way fails first. */
+	/*
+	 * Only this request made the daemon notice that the node is fenced. Let its in-flight I/O
+	 * fail, then retry.
+	 */
 	sleep(1);
 	return reservation_change(agent->options.socket, &change, left_ms(agent), fault);
 }
@@ -83,14 +89,14 @@ static int change(struct agent *agent, const char *action, uint16_t node, struct
 	return for_maps(agent, change_one, &order, fault);
 }
 
-/* A look at the protected units as the daemon last read them. */
+/* State of a pass over the reservations, as the daemon last read them from the LUNs. */
 struct survey {
 	int (*judge)(struct survey *survey, struct json_object *reservation, struct fault *fault);
-	size_t units; /* counted by ->judge */
+	size_t units; /* counted by ->inspect */
 	uint16_t node;
-	uint64_t key;       /* of this node by its present ids */
-	bool seen;          /* the node's key, on one of them at least */
-	struct fault doubt; /* why it may be able to write where its key was not seen */
+	uint64_t key;       /* this node's key, from its current IDs */
+	bool seen;          /* at least one LUN has the key of ->node */
+	struct fault doubt; /* why ->node might be able to write without a visible key */
 };
 
 static bool is_state(struct json_object *reservation, const char *state)
@@ -111,7 +117,11 @@ static int survey_one(struct agent *agent, const char *map, void *owner, struct 
 	for (size_t i = 0; i < length_of(answer, "reservations"); i++) {
 		struct json_object *reservation = element_of(answer, "reservations", i);
 
-		/* Nothing that says who can write to ours: units of others, and what may be missing and is. */
+		/*
+		 * Skip LUNs that are irrelevant for fencing: those without reservations, those of
+		 * another cluster or of a node with the same ID, and optional ones that are
+		 * unreachable.
+		 */
 		if (is_state(reservation, "off") || is_state(reservation, "foreign") ||
 		    is_state(reservation, "twin") || flag_of(reservation, "missing"))
 			continue;
@@ -131,7 +141,7 @@ static int look(struct agent *agent, struct survey *survey, struct fault *fault)
 	return 0;
 }
 
-/* ---- who ---- */
+/* ---- node lookup ---- */
 
 static int own_node(struct agent *agent, uint16_t *id, struct fault *fault)
 {
@@ -143,7 +153,7 @@ static int own_node(struct agent *agent, uint16_t *id, struct fault *fault)
 	return 0;
 }
 
-/* The node that is meant, and this one. */
+/* Gets the ID of the node in the "plug" option (0 if none was given) and that of this node. */
 static int resolve(struct agent *agent, uint16_t *node, uint16_t *own, struct fault *fault)
 {
 	if (own_node(agent, own, fault) < 0)
@@ -175,18 +185,22 @@ static int switch_on(struct agent *agent, struct fault *fault)
 	if (change(agent, "unfence", 0, fault) < 0 || change(agent, "reserve", 0, fault) < 0)
 		return fault->code;
 	result = change(agent, "verify", 0, fault);
-	/* Nothing worse than a unit of others, which the orders before this have passed by. */
+	/*
+	 * -EKEYREJECTED means that the worst result was a LUN of another cluster, which the
+	 * previous requests skipped.
+	 */
 	return result == -EKEYREJECTED ? 0 : result;
 }
 
 struct fencing {
 	uint16_t node;
-	bool late; /* the turn of those without a path, so that no other waits for them: */
+	/* fencing the maps without a path, which go last so that they do not delay the others */
+	bool late;
 	char later[sizeof(((struct fence_options *)0)->luns)];
-	struct fault failure; /* the first one */
+	struct fault failure; /* the first failure */
 };
 
-/* NULL when the daemon does not tell: the order will say why. */
+/* Returns NULL if the call fails. The fence request that follows will report the reason. */
 static struct json_object *ask_about(struct agent *agent, const char *map)
 {
 	struct json_object *parameters = json_object_new_object();
@@ -232,8 +246,9 @@ static int fence_one(struct agent *agent, const char *map, void *owner, struct f
 	}
 	if (reservation_change(agent->options.socket, &order, left_ms(agent), fault) == 0)
 		return 0;
+	/* another node fenced this one first; leave the other maps alone */
 	if (is_fenced(agent, map))
-		return fault->code; /* another node was faster: hands off the rest */
+		return fault->code;
 	if (fencing->failure.code == 0)
 		fencing->failure = *fault;
 	return 0;
@@ -277,7 +292,7 @@ static int switch_off(struct agent *agent, struct fault *fault)
 	return result;
 }
 
-/* One unit with the key is enough for "on"; "off" needs certainty about each. */
+/* One LUN with the node's key is enough for "ON". "OFF" requires certainty about every LUN. */
 static int find_key(struct survey *survey, struct json_object *reservation, struct fault *fault)
 {
 	const char *map = text_of(reservation, "map");
@@ -286,7 +301,11 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 
 	for (size_t i = 0; i < length_of(reservation, "keys"); i++)
 		seen |= number_of(element_of(reservation, "keys", i), "node") == survey->node;
-	/* Where this node is not in, "off" touches nothing; but who alone came back there is on. */
+	/*
+	 * Ignore LUNs on which this node is not registered, because the "off" action skips them.
+	 * However, if a LUN lost all keys and the other node has registered there again, that node
+	 * is on.
+	 */
 	if (is_state(reservation, "left") || (is_state(reservation, "lost") && !seen))
 		return 0;
 	survey->units++;
@@ -294,7 +313,7 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	if (is_state(reservation, "unknown") ||
 	    !has(reservation, "generation") || !*type)
 		fault_set(&survey->doubt, -ENODATA, "map %s: it cannot be read now", map);
-	/* Without a reservation everybody may write, registered or not. */
+	/* Without a reservation, every initiator can write, whether it is registered or not. */
 	else if (strcmp(type, "none") == 0)
 		fault_set(&survey->doubt, -ENODATA,
 			  "map %s: not reserved, so a node without a key can write", map);
@@ -311,7 +330,7 @@ static int tell_status(struct agent *agent, enum fence_status *status, struct fa
 		return fault->code;
 	if (!survey.node)
 		survey.node = own;
-	/* Reads the keys anew. That this node has none itself is no reason not to look. */
+	/* Reread the keys. Continue even if this node has no key itself. */
 	result = change(agent, "verify", 0, fault);
 	if (result < 0 && result != -EKEYREVOKED && result != -ENOKEY && result != -EKEYREJECTED)
 		return result;
@@ -326,7 +345,7 @@ static int tell_status(struct agent *agent, enum fence_status *status, struct fa
 	return 0;
 }
 
-/* Could this node fence another now, or after it was switched on? */
+/* Checks that this node could fence another node, either now or after the "on" action. */
 static int judge_health(struct survey *survey, struct json_object *reservation, struct fault *fault)
 {
 	static const char *const well[] = { "left", "joining", "joined", "leaving", "lost" };
@@ -335,7 +354,10 @@ static int judge_health(struct survey *survey, struct json_object *reservation, 
 	uint64_t key;
 
 	survey->units++;
-	/* Nodes find each other by their ids: older keys would be fenced by nobody. */
+	/*
+	 * Nodes fence each other by ID, so no node would preempt a key that was made from previous
+	 * IDs.
+	 */
 	if (reservation_key_parse(text_of(reservation, "key"), &key, fault) == 0 &&
 	    key != survey->key)
 		return fault_set(fault, -EIO, "its key is not of this node's ids: `pathctl pr rekey`");
@@ -366,7 +388,7 @@ static int list(struct agent *agent, struct fault *fault)
 	return 0;
 }
 
-/* The plug does not matter: Pacemaker gives a name that it has made up. */
+/* Ignores the "plug" option, because Pacemaker passes a made-up name for this action. */
 static int validate(struct agent *agent, struct fault *fault)
 {
 	uint16_t node;
@@ -397,7 +419,7 @@ static int run(struct agent *agent, enum fence_status *status, struct fault *fau
 		return tell_status(agent, status, fault);
 	if (strcmp(action, "on") == 0)
 		return switch_on(agent, fault);
-	/* Restarting a node is not ours; without its keys it is as good as off. */
+	/* The agent cannot restart a node. A node without keys is treated as powered off. */
 	if (strcmp(action, "off") == 0 || strcmp(action, "reboot") == 0)
 		return switch_off(agent, fault);
 	if (strcmp(action, "monitor") == 0)

@@ -58,7 +58,7 @@ static int read_file(FILE *file, const char *path, struct nodes *out, struct fau
 	return 0;
 }
 
-/* Lines as "nodelist.node.0.nodeid (u32) = 1". */
+/* Parses lines such as "nodelist.node.0.nodeid (u32) = 1". */
 static int read_corosync(FILE *stream, struct nodes *out, struct fault *fault)
 {
 	cleanup(freep) char *line = NULL;
@@ -86,7 +86,10 @@ static int read_corosync(FILE *stream, struct nodes *out, struct fault *fault)
 	return 0;
 }
 
-/* Else the wrong one is fenced, and passes for the other. */
+/*
+ * Rejects a name with two IDs and an ID with two names. Otherwise the agent could fence the wrong
+ * node and report success for the intended one.
+ */
 static int compare(const struct node *a, const struct node *b, const char *path, struct fault *fault)
 {
 	const bool same_name = strcmp(a->name, b->name) == 0;
@@ -154,7 +157,7 @@ int nodes_find(const struct nodes *nodes, const char *text, uint16_t *id, struct
 			return fault_prefix(fault, "node %s", text);
 		return 0;
 	}
-	/* An id that nobody has has no key either, and would pass for fenced. */
+	/* Accept only listed IDs. An unused ID has no key, so it would appear to be fenced. */
 	reservation_node_parse(text, &given, NULL);
 	for (size_t i = 0; given && i < nodes->count; i++)
 		if (reservation_node_parse(nodes->list[i].id, &listed, NULL) == 0 &&

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Names of a cluster's nodes and the ids in their reservation keys: from a file with lines ID NAME,
- * or, where it does not exist, from corosync's node list. Never from both: ids of two sources could
- * name another node.
+ * Maps the names of cluster nodes to the node IDs in their reservation keys. The list comes from a
+ * file with lines "ID NAME" or, if that file does not exist, from corosync's node list. The two are
+ * never merged, because the same ID could mean different nodes in them.
  */
 #pragma once
 
@@ -12,10 +12,10 @@
 #include "base/fault.h"
 
 struct node {
-	unsigned int position; /* in corosync's list; says nothing about the id */
-	char name[256];        /* "": it has none */
-	char address[256];     /* corosync's ring0_addr; "" */
-	char id[16];           /* as written; may be out of range */
+	unsigned int position; /* index in corosync's list; unrelated to the ID */
+	char name[256];        /* "" if it has none */
+	char address[256];     /* corosync's ring0_addr, or "" */
+	char id[16];           /* not validated; may be out of range */
 };
 
 struct nodes {
@@ -23,9 +23,15 @@ struct nodes {
 	size_t count;
 };
 
-/** nodes_read - 0, also without any node; or a negative errno in @fault. Frees nothing before. */
+/**
+ * nodes_read - append the nodes in @file, or those that corosync lists, to @out.
+ *
+ * Returns 0, even if there are no nodes, or a negative errno in @fault.
+ */
 int nodes_read(const char *file, struct nodes *out, struct fault *fault);
 void nodes_free(struct nodes *nodes);
 
-/** nodes_find - @text: an id, name or address in @nodes. Returns 0, -ENOENT or -EINVAL. */
+/**
+ * nodes_find - get the ID for @text, a node's ID, name or address. Returns 0, -ENOENT or -EINVAL.
+ */
 int nodes_find(const struct nodes *nodes, const char *text, uint16_t *id, struct fault *fault);

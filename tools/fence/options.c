@@ -13,10 +13,11 @@
 #include "options.h"
 
 struct parameter {
-	const char *name; /* on standard input; as an option with '-' for '_' */
+	const char *name; /* on standard input; the long option has '-' instead of '_' */
 	char letter;
-	const char *value; /* what is written after the option; NULL: an old name, not an option */
-	const char *type;  /* in the metadata */
+	/* placeholder in the help; NULL for a deprecated name that has no option */
+	const char *value;
+	const char *type;  /* type in the metadata */
 	const char *standard;
 	const char *text;
 	size_t offset;
@@ -46,7 +47,7 @@ static const struct parameter parameters[] = {
 	  "Give up after this time, without success", FIELD(timeout) },
 };
 
-/* "power-timeout" is "power_timeout". */
+/* Treats '-' and '_' as equal, so "power-timeout" matches "power_timeout". */
 static bool same_name(const char *a, const char *b)
 {
 	for (; *a && *b; a++, b++)
@@ -55,7 +56,7 @@ static bool same_name(const char *a, const char *b)
 	return *a == *b;
 }
 
-/* As an option: "power-timeout". */
+/* Formats the name as a long option, such as "power-timeout". */
 static void write_option(const struct parameter *parameter, char option[OPTION_SIZE])
 {
 	snprintf(option, OPTION_SIZE, "%s", parameter->name);
@@ -87,7 +88,7 @@ static int parse_seconds(const char *name, const char *text, unsigned int least,
 	char *end;
 	const unsigned long value = strtoul(text, &end, 10);
 
-	/* Pacemaker may write a unit. */
+	/* Pacemaker may append the unit "s". */
 	if (end == text || (*end && strcmp(end, "s") != 0) || value < least || value > 86400)
 		return fault_set(fault, -EINVAL, "%s=%s: must be %u to 86400 seconds", name, text,
 				 least);
@@ -142,7 +143,10 @@ int fence_options_read(FILE *in, struct fence_options *out, struct fault *fault)
 		*value++ = '\0';
 		name = trim(line);
 		value = trim(value);
-		/* Pacemaker's name of the target comes always, the plug not with every setting. */
+		/*
+		 * Pacemaker always passes the node to fence as "nodename", but "plug" only in some
+		 * configurations.
+		 */
 		if (strcmp(name, "nodename") == 0 && strlen(value) < sizeof(target))
 			strcpy(target, value);
 		parameter = strcmp(name, "option") == 0 ? find("action") : find(name);
@@ -173,7 +177,7 @@ int fence_options_parse(int argc, char **argv, struct fence_options *out, struct
 	}
 	options[count++] = (struct option){ "help", no_argument, NULL, 'h' };
 	options[count] = (struct option){ "version", no_argument, NULL, 'V' };
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* makes glibc reinitialize getopt */
 	while ((letter = getopt_long(argc, argv, letters, options, NULL)) != -1) {
 		const struct parameter *parameter = parameters;
 

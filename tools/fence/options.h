@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the fence agent is told: by Pacemaker as lines NAME=VALUE on its standard input, by people
- * as options. One table is behind both, the help and the metadata.
+ * The options of the fence agent. Pacemaker passes them as NAME=VALUE lines on standard input, and
+ * administrators pass them on the command line. One table drives both parsers, the help and the
+ * metadata.
  */
 #pragma once
 
@@ -11,9 +12,9 @@
 
 struct fence_options {
 	char action[16];
-	char plug[256];  /* name or id of the node; "": none was given */
-	char luns[4096]; /* maps, separated by commas; "": all protected ones */
-	char nodes[256]; /* file of node names */
+	char plug[256];  /* name or ID of the node; "" if not given */
+	char luns[4096]; /* comma-separated maps; "" for all that use reservations */
+	char nodes[256]; /* path of the file with node names */
 	char socket[108];
 	char delay[16];
 	char timeout[16];
@@ -22,15 +23,15 @@ struct fence_options {
 };
 
 /**
- * fence_options_read - lines NAME=VALUE. What is not known is ignored: Pacemaker passes its own.
+ * fence_options_read - parse NAME=VALUE lines.
  *
- * Returns 0 or -EINVAL in @fault.
+ * Unknown names are ignored, because Pacemaker adds its own. Returns 0, or -EINVAL in @fault.
  */
 int fence_options_read(FILE *in, struct fence_options *out, struct fault *fault);
 
-/** fence_options_parse - the command line; an unknown option is -EINVAL. */
+/** fence_options_parse - parse the command line. Returns -EINVAL for an unknown option. */
 int fence_options_parse(int argc, char **argv, struct fence_options *out, struct fault *fault);
 
-/** The resource agent's XML, as `-o metadata` prints it. */
+/** Print the agent's XML metadata, for `-o metadata`. */
 void fence_metadata(FILE *out);
 void fence_help(FILE *out);

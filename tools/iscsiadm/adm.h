@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * iscsiadm(8) for programs that call it, over pathd. Targets are kept in open-iscsi's own files;
- * pathd has the sessions. Each mode is one function that returns the exit status.
+ * An iscsiadm(8) replacement on top of pathd, for programs that call iscsiadm. Records are stored
+ * in open-iscsi's own files, and pathd manages the sessions. Each mode is one function that returns
+ * the exit status.
  */
 #pragma once
 
@@ -11,29 +12,31 @@
 #include "options.h"
 #include "status.h"
 
-#define ADM_VERSION "2.1.8" /* whose formats these are */
-#define ADM_ASK_MS 10000    /* for an answer that needs no target */
-#define ADM_WORK_MS 120000  /* for one that does */
+#define ADM_VERSION "2.1.8" /* the open-iscsi version whose formats are imitated */
+#define ADM_ASK_MS 10000    /* for calls that do not involve a target */
+#define ADM_WORK_MS 120000  /* for calls that wait for a target */
 
 struct adm {
 	const struct adm_options *options;
 	FILE *out;
 	FILE *errors;
-	char *folder;   /* of the records */
-	char *settings; /* path of iscsid.conf: defaults of new records, and a line of our own */
+	char *folder;   /* directory of the records */
+	char *settings; /* path of iscsid.conf: defaults for new records, and pathd.engine_logins */
 };
 
-/** adm_complain - "iscsiadm: …" to the errors; returns @status. */
+/** adm_error - print "iscsiadm: …" to adm->errors. Returns @status. */
 enum adm_status adm_complain(const struct adm *adm, enum adm_status status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /**
- * adm_allows_engine - may a login be one of the engine plane, which gives no disk? Only where
- * iscsid.conf has `pathd.engine_logins = Yes`.
+ * adm_allows_engine - whether logins are allowed with the engine data plane, which creates no
+ * disks.
+ *
+ * This requires `pathd.engine_logins = Yes` in iscsid.conf.
  */
 bool adm_allows_engine(const struct adm *adm);
 
-/** adm_main - the whole program. $PATHD_ISCSI_ROOT: another root folder for the records. */
+/** adm_main - run iscsiadm. $PATHD_ISCSI_ROOT sets another root directory for the records. */
 int adm_main(int argc, char **argv, FILE *out, FILE *errors);
 
 enum adm_status adm_node(struct adm *adm);

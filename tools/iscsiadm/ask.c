@@ -39,7 +39,8 @@ int adm_fault_read(struct json_object *object, struct fault *fault)
 	const struct cause_row *row = row_of_name(text_of(object, "cause"));
 	const int64_t code = number_of(object, "code");
 	const char *reason = text_of(object, "reason");
-	const char *parameter = text_of(object, "parameter"); /* of Varlink's own error */
+	/* set in Varlink's InvalidParameter error */
+	const char *parameter = text_of(object, "parameter");
 	const int known = row && row->code ? row->code : *parameter ? EINVAL : EIO;
 
 	if (*parameter)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Calls to pathd; several can be under way at once. */
+/* Calls to pathd. Each has its own connection, so several can be in flight concurrently. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,21 +12,28 @@ struct json_object;
 struct adm_call {
 	struct client *client;
 	struct json_object *message;
-	struct json_object *answer; /* its parameters, once waited for; NULL with a fault */
-	struct fault fault;         /* code 0: none */
+	struct json_object *answer; /* reply parameters, set by adm_call_end(); NULL on error */
+	struct fault fault;         /* ->code is 0 if there is no error */
 };
 
-/** adm_call_begin - @parameters: consumed, may be NULL. What fails is told by adm_call_end(). */
+/**
+ * adm_call_begin - connect and send a call. adm_call_end() returns any error.
+ * @parameters: consumed; may be NULL
+ */
 void adm_call_begin(struct adm_call *call, const char *method, struct json_object *parameters);
 
-/** adm_call_wait - false: there is no answer yet, and adm_call_end() can go on waiting. */
+/**
+ * adm_call_wait - wait for the reply or an error. Returns false on timeout; the call stays pending.
+ */
 bool adm_call_wait(struct adm_call *call, int timeout_ms);
 
-/** adm_call_end - wait for the answer. Returns 0 or the code of call->fault. */
+/** adm_call_end - wait for the reply and disconnect. Returns 0 or call->fault.code. */
 int adm_call_end(struct adm_call *call, int timeout_ms);
 
-/** adm_call_free - the answer goes. */
+/** adm_call_free - release the reply and the connection. */
 void adm_call_free(struct adm_call *call);
 
-/** adm_fault_read - a Fault of the interface, or the parameters of one of its errors. */
+/**
+ * adm_fault_read - convert a Varlink Fault object or the parameters of an error reply to @fault.
+ */
 int adm_fault_read(struct json_object *object, struct fault *fault);

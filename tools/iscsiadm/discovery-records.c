@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sources of targets: their records, and when they are asked. */
+/* Discovery records: listing, editing and deleting them, and deciding when to run a discovery. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,7 +76,7 @@ static size_t print_nodes(const struct adm *adm, const struct record_list *nodes
 	return count;
 }
 
-/* One caller reads it in this order. */
+/* At least one program that calls iscsiadm depends on the order of these sections. */
 static enum adm_status print_tree(const struct adm *adm, const struct record_list *sources)
 {
 	static const char none[] = "No targets found.\n";
@@ -136,7 +136,7 @@ static enum adm_status update(const struct adm *adm, struct record *source)
 	return status == ADM_DONE ? save(adm, source) : status;
 }
 
-/* What it found goes, too, but for nodes that have a session. */
+/* Also deletes the nodes that this portal discovered, except those that have a session. */
 static enum adm_status forget(const struct adm *adm, const struct record *source,
 			      const struct adm_portal *portal)
 {
@@ -160,7 +160,7 @@ static enum adm_status forget(const struct adm *adm, const struct record *source
 	return ADM_DONE;
 }
 
-/* The mode "discovery" always begins with the values of iscsid.conf. */
+/* `-m discovery` always starts from the defaults in iscsid.conf, even if a record exists. */
 static enum adm_status ask(const struct adm *adm, struct record *there, struct record *fresh,
 			   const struct adm_portal *portal)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The modes "discovery" and "discoverydb". A portal's answer becomes records of nodes; pathd itself
- * keeps nothing of it.
+ * SendTargets discovery for `-m discovery` and `-m discoverydb`. The discovered targets become node
+ * records; pathd itself does not store the result.
  */
 #include <errno.h>
 #include <json-c/json.h>
@@ -31,7 +31,7 @@ static size_t interface_count(const struct adm *adm)
 	return adm->options->interface_count > 0 ? adm->options->interface_count : 1;
 }
 
-/* ---- asking ---- */
+/* ---- the discovery ---- */
 
 struct found {
 	const char *target;
@@ -50,7 +50,10 @@ static void free_answer(struct answer *answer)
 	free(answer->items);
 }
 
-/* By the name of the first interface: targets show to each initiator what it may use. */
+/*
+ * Uses the initiator name of the first iface, because a target lists only what that initiator may
+ * access.
+ */
 static int ask(const struct adm *adm, const struct record *source, const struct adm_portal *portal,
 	       struct answer *answer, struct fault *fault)
 {
@@ -85,7 +88,7 @@ static int ask(const struct adm *adm, const struct record *source, const struct 
 	return answer->items ? 0 : fault_set(fault, -ENOMEM, "no memory for the answer");
 }
 
-/* ---- its records ---- */
+/* ---- node records for the result ---- */
 
 static bool is_at(const struct record *node, const struct found *found, const char *interface)
 {
@@ -106,7 +109,7 @@ static struct record *record_of(const struct record_list *nodes, const struct fo
 	return NULL;
 }
 
-/* Some callers ask every few seconds. */
+/* Avoids rewriting an unchanged record, because some callers run a discovery every few seconds. */
 static bool is_same(const struct record *there, const struct record *record)
 {
 	cleanup(freep) char *old = record_format(there, RECORD_FILE);
@@ -136,7 +139,7 @@ static int keep_one(const struct adm *adm, const struct adm_portal *asked,
 	return was_kept ? adm_login_forget(record, fault) : 0;
 }
 
-/* Those that this portal had told of, and tells of no more. */
+/* Collects the nodes that this portal reported earlier but no longer reports. */
 static void choose_stale(const struct adm_portal *asked, const struct answer *answer,
 			 const struct record_list *nodes, struct record_list *stale)
 {
@@ -200,7 +203,10 @@ static void print(const struct adm *adm, const struct answer *answer)
 	}
 }
 
-/* With its record where there is one: it may have credentials. */
+/*
+ * Logs in to each target with its existing record if there is one, because that may have
+ * credentials.
+ */
 static enum adm_status log_in(const struct adm *adm, const struct adm_portal *asked,
 			      const struct answer *answer)
 {

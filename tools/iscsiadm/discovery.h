@@ -7,8 +7,9 @@
 struct record;
 
 /**
- * adm_discover - ask a portal, print what it has, and keep it on record as the operations say.
- * @source: of RECORD_SENDTARGETS, with the credentials
+ * adm_discover - run a SendTargets discovery, print the targets, and update the node records as
+ * selected by -o.
+ * @source: the RECORD_SENDTARGETS record, which provides the credentials
  */
 enum adm_status adm_discover(const struct adm *adm, const struct record *source,
 			     const struct adm_portal *portal);

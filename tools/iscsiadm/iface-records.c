@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The mode "iface". */
+/* `iscsiadm -m iface`. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +51,7 @@ static void print_nodes(const struct adm *adm, const char *name, const struct re
 	}
 }
 
-/* @name: only this one; NULL: all */
+/* Lists the iface @name, or all ifaces if @name is NULL. */
 static enum adm_status list(const struct adm *adm, const struct record_list *ifaces,
 			    const char *name)
 {
@@ -106,7 +106,10 @@ static enum adm_status make(const struct adm *adm, const char *name)
 
 	if (is_special(name))
 		return adm_complain(adm, ADM_INVALID, "Could not create new interface %s.", name);
-	/* The kubelet says so at each mount. Made anew, it would not lead to its sessions any more. */
+	/*
+	 * The kubelet runs this at every mount. A recreated record would no longer match its
+	 * sessions.
+	 */
 	if (has_sessions(adm))
 		return adm_complain(adm, ADM_SESSION_EXISTS, "Could not create new interface %s.", name);
 	if (!iface || record_set(iface, "iface.iscsi_ifacename", name, &fault) < 0 ||
@@ -118,7 +121,7 @@ static enum adm_status make(const struct adm *adm, const char *name)
 	return status;
 }
 
-/* Nodes have a copy of what their interface says. */
+/* Node records contain a copy of their iface's settings, so update those copies. */
 static enum adm_status renew_nodes(const struct adm *adm, const char *name)
 {
 	cleanup(record_list_free) struct record_list nodes = { 0 };
@@ -151,7 +154,7 @@ static enum adm_status update(const struct adm *adm, const char *name, struct re
 				    "iface %s is a special interface and cannot be modified.",
 				    name);
 	status = adm_record_update(adm, iface);
-	/* Whoever hears it now need not wonder at each login. */
+	/* Report unsupported settings now, instead of failing at every login. */
 	if (status == ADM_DONE && adm_iface_way(iface, &way, &fault) < 0)
 		status = adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
 	if (status == ADM_DONE)
@@ -192,13 +195,13 @@ static enum adm_status use_one(const struct adm *adm, const char *name, struct r
 	if (operations & ADM_DELETE)
 		return unbind(adm, name, iface);
 	if (operations & ADM_APPLY)
-		return ADM_DONE; /* for cards that have an address of their own */
+		return ADM_DONE; /* only relevant to offload HBAs, which have their own address */
 	if (!iface)
 		return adm_complain(adm, ADM_NO_RECORD, "Could not read iface info for %s.", name);
 	return operations & ADM_UPDATE ? update(adm, name, iface) : adm_record_print(adm, iface);
 }
 
-/* The two that are always there come last. */
+/* Appends the two built-in ifaces, which are listed last. */
 static int add_special(const struct adm *adm, struct record_list *ifaces, struct fault *fault)
 {
 	const char *const names[] = { ADM_DEFAULT_IFACE, "iser" };

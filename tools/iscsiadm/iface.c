@@ -44,7 +44,7 @@ static int find_by_hardware(const char *address, char interface[64], struct faul
 	return fault_set(fault, -EINVAL, "iface.hwaddress = %s: no interface has it", address);
 }
 
-/* Some callers write the word. */
+/* Returns the value of @key. Some callers write "default" to mean that it is not set. */
 static const char *said(const struct record *record, const char *key)
 {
 	const char *value = record_get(record, key);
@@ -52,7 +52,10 @@ static const char *said(const struct record *record, const char *key)
 	return strcmp(value, "default") == 0 ? "" : value;
 }
 
-/* Records may spell out the name of the host: these sessions are like any other, and follow it. */
+/*
+ * A record may specify the host's own initiator name. Its sessions are then treated like any other,
+ * and follow changes of that name.
+ */
 static bool is_of_host(const char *initiator)
 {
 	struct adm_call call;
@@ -96,7 +99,10 @@ struct record *adm_iface_special(const char *name)
 	return take(iface);
 }
 
-/* The record is one of @list, which is read here, or a new one in @made. NULL: why not is in @fault. */
+/*
+ * Returns the iface record @name, which is owned by @list (read here) or by *made (a built-in
+ * iface). Returns NULL with @fault set on failure.
+ */
 static const struct record *find(const struct adm *adm, const char *name, struct record_list *list,
 				 struct record **made, struct fault *fault)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Interfaces of iscsiadm(8): records that say by which of this host's a session leaves. */
+/* iscsiadm(8) iface records, which select the network interface and initiator name of a session. */
 #pragma once
 
 #include "adm.h"
@@ -8,30 +8,43 @@ struct record;
 
 #define ADM_DEFAULT_IFACE "default"
 
-/** What tells the sessions to one portal apart. */
+/** The local settings that distinguish sessions to the same portal. */
 struct adm_way {
-	char interface[64];  /* name or address of one of this host's; "" for any */
-	char initiator[256]; /* "": the host's name. What is cut here is too long for a name. */
+	char interface[64];  /* name or address of a local interface; "" for any */
+	char initiator[256]; /* "" for the host's name; anything longer is not a valid iSCSI name */
 };
 
 /**
- * adm_iface_way - what `iface.*` of a record means for a login.
+ * adm_iface_binding - derive the binding for a login from the `iface.*` keys of @record.
  *
- * Returns 0, or -EINVAL: pathd cannot do what the record says.
+ * Returns 0, or -EINVAL if pathd cannot apply the record's settings.
  */
 int adm_iface_way(const struct record *record, struct adm_way *way, struct fault *fault);
 
-/** adm_iface_way_named - the same of the record @name, which may not be there: -ENOENT. */
+/**
+ * adm_iface_binding_by_name - the same for the iface record @name; -ENOENT if it does not exist.
+ */
 int adm_iface_way_named(const struct adm *adm, const char *name, struct adm_way *way,
 			struct fault *fault);
 
-/** adm_iface_special - "default" or "iser", which are always there; else NULL, as without memory. */
+/**
+ * adm_iface_builtin - create the record of the built-in iface "default" or "iser".
+ *
+ * Returns NULL for any other name, or if out of memory.
+ */
 struct record *adm_iface_special(const char *name);
 
-/** adm_iface_copy - the settings of interface @name go into a node's record. 0, -ENOENT or -ENOMEM */
+/**
+ * adm_iface_copy - copy the settings of iface @name into a node record.
+ *
+ * Returns 0, -ENOENT or -ENOMEM.
+ */
 int adm_iface_copy(const struct adm *adm, const char *name, struct record *node,
 		   struct fault *fault);
 
-/** adm_iface_name - what a session's is called here. @interface, @initiator: as in struct adm_way */
+/**
+ * adm_iface_name - find the name of the iface record that matches a session, or "default".
+ * @interface, @initiator: as in struct adm_binding
+ */
 void adm_iface_name(const struct adm *adm, const char *interface, const char *initiator,
 		    char name[65]);

@@ -13,7 +13,7 @@ enum adm_status adm_complain(const struct adm *adm, enum adm_status status, cons
 {
 	va_list arguments;
 
-	fflush(adm->out); /* callers read both as one text */
+	fflush(adm->out); /* callers read stdout and stderr as one stream */
 	fputs("iscsiadm: ", adm->errors);
 	va_start(arguments, format);
 	vfprintf(adm->errors, format, arguments);

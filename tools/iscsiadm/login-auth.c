@@ -20,7 +20,7 @@ static void give_if(struct json_object *options, const char *member, const char 
 		give_text(options, member, value);
 }
 
-/* open-iscsi authenticates where there is a secret, whatever authmethod says. */
+/* open-iscsi uses CHAP whenever a secret is set, regardless of authmethod. */
 void adm_auth_give(struct json_object *options, const struct record *record, const char *keys)
 {
 	const char *secret = value_of(record, keys, "password");

@@ -18,9 +18,9 @@
 #include "node.h"
 #include "session.h"
 
-#define NO_WAIT_MS 1000 /* until pathd has read the call for sure: -W */
-#define SETTLE_MS 1500  /* some callers give a login 3 s, and wait for their disk themselves */
-#define LOOK_MS 200     /* from then on: is it in? */
+#define NO_WAIT_MS 1000 /* with -W: long enough for pathd to have read the call */
+#define SETTLE_MS 1500  /* some callers allow 3 s for a login, then wait for the disk themselves */
+#define LOOK_MS 200     /* after that, how often to check for the session */
 
 bool adm_login_is_kept(const struct record *node)
 {
@@ -64,7 +64,7 @@ static struct json_object *options_of(const struct record *node)
 	return options;
 }
 
-/* What a record means to pathd. */
+/* Builds the parameters of pathd's Login method from a node record. */
 static int build(const struct record *node, bool only_keep, struct json_object **out,
 		 struct fault *fault)
 {
@@ -92,7 +92,7 @@ static int build(const struct record *node, bool only_keep, struct json_object *
 	return 0;
 }
 
-/* ---- at each start ---- */
+/* ---- persistent logins ---- */
 
 int adm_login_keep(const struct record *node, struct fault *fault)
 {
@@ -129,7 +129,7 @@ int adm_login_forget(const struct record *node, struct fault *fault)
 	return fault->code;
 }
 
-/* ---- now ---- */
+/* ---- immediate logins ---- */
 
 struct attempt {
 	const struct record *node;
@@ -145,7 +145,7 @@ struct attempt {
 		record_get((attempt)->node, "node.name"), (attempt)->portal.address,               \
 		(attempt)->portal.port
 
-/* A login there gives no disk, which callers would wait for. */
+/* A login with the engine data plane creates no disk, and callers would keep waiting for one. */
 static enum adm_status check_plane(const struct adm *adm)
 {
 	enum adm_status status = ADM_DONE;
@@ -186,7 +186,10 @@ static void begin(const struct adm *adm, const struct adm_sessions *sessions,
 		adm_call_begin(&attempt->call, "Login", parameters);
 }
 
-/* pathd answers when all maps are there, which may take long where a target has many units. */
+/*
+ * Checks the session directly, because pathd replies to Login only when all maps exist, which can
+ * take long if the target has many LUNs.
+ */
 static bool is_in(const struct attempt *attempt)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
@@ -225,7 +228,10 @@ static int64_t now_ms(void)
 	return now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* Is it in, or asked for, before there is an answer? All logins were begun at @begun_ms. */
+/*
+ * Waits for the reply. Returns true if the login can be reported as successful without it, because
+ * the session is logged in or -W was given. All logins started at @begun_ms.
+ */
 static bool is_settled(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
 {
 	const bool no_wait = adm->options->no_wait;
@@ -250,7 +256,7 @@ static void end(const struct adm *adm, struct attempt *attempt, int64_t begun_ms
 
 	if (!attempt->begun)
 		return;
-	/* Whoever leaves early takes nothing back: pathd goes on. */
+	/* Disconnecting before the reply does not cancel the login; pathd continues with it. */
 	if (is_settled(adm, attempt, begun_ms)) {
 		tell(adm, attempt);
 		adm_call_free(call);
@@ -280,7 +286,7 @@ enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, si
 		return attempts ? first : ADM_NO_MEMORY;
 	if (adm_sessions_read(&sessions, &fault) < 0)
 		return adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
-	prctl(PR_SET_DUMPABLE, 0); /* JSON leaves copies of secrets behind */
+	prctl(PR_SET_DUMPABLE, 0); /* the JSON library leaves copies of secrets in memory */
 	for (size_t i = 0; i < count; i++) {
 		attempts[i].node = nodes[i];
 		begin(adm, &sessions, &attempts[i]);

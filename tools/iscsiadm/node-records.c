@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Records of nodes: found, made, deleted, printed. */
+/* Finding, creating, deleting and printing node records. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +72,7 @@ enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *node
 	return ADM_DONE;
 }
 
-/* Whatever its tag and its interface. */
+/* Compares the target, address and port, but not the tag or the iface. */
 static bool is_at(const struct record *record, const struct adm_node_place *place)
 {
 	struct adm_portal portal;
@@ -82,7 +82,10 @@ static bool is_at(const struct record *record, const struct adm_node_place *plac
 	       adm_portal_matches(place->portal, &portal);
 }
 
-/* One with a tag, of any interface, or its own without one; NULL: there is none. */
+/*
+ * If @tagged, finds a record for @spec that has a tag, on any iface. Otherwise finds one without a
+ * tag on the iface of @spec. Returns NULL if there is none.
+ */
 static const struct record *find_node(const struct record_list *list,
 				      const struct adm_node_place *place, bool tagged)
 {
@@ -109,7 +112,7 @@ bool adm_node_is_kept(const struct adm *adm, const struct adm_node_place *place)
 	return false;
 }
 
-/* Who names a portal without its tag means the one that is there. */
+/* If the portal was given without a tag, use the tag of an existing record for it. */
 static int known_tag(const struct adm *adm, const struct adm_node_place *place)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
@@ -161,7 +164,10 @@ int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, str
 	return 0;
 }
 
-/* One that was made before its tag was known would be another node, and another login. */
+/*
+ * A record that was created before the tag was known must be replaced. Otherwise it would remain as
+ * a second node, with a second login.
+ */
 static int replace_untagged(const struct adm *adm, const struct adm_node_place *place,
 			    struct record *record, struct fault *fault)
 {

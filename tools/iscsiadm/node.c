@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The mode "node". */
+/* `iscsiadm -m node`. */
 #include "node.h"
 
 #include <stdlib.h>
@@ -56,7 +56,7 @@ static enum adm_status make(const struct adm *adm)
 				    "Error while adding record: it needs a target and a portal");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
 		return adm_complain(adm, ADM_INVALID, "%s", fault.text);
-	/* The new record takes its place, and pathd must not go on logging in for the old one. */
+	/* The new record replaces any old one, so pathd must not keep the old persistent login. */
 	was_kept = adm_node_is_kept(adm, &place);
 	if (adm_node_make(adm, &place, &record, &fault) < 0)
 		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
@@ -89,7 +89,7 @@ static enum adm_status update(const struct adm *adm, const struct record_list *n
 
 	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
 		return adm_complain(adm, ADM_INVALID, "update requires name and value");
-	/* What one refuses for its value all would. */
+	/* A value that is invalid for one record is invalid for all, so stop at the first. */
 	for (size_t i = 0; i < nodes->count && first != ADM_INVALID; i++) {
 		const enum adm_status status = update_one(adm, nodes->records[i]);
 
@@ -143,7 +143,7 @@ static enum adm_status use_sessions(struct adm *adm)
 	return ADM_DONE;
 }
 
-/* "all" leaves out what is there since the boot: the system may stand on it. */
+/* "all" excludes "onboot" nodes, because the running system may depend on them. */
 static bool starts_as(const struct record *node, const char *startup)
 {
 	const char *own = record_get(node, "node.startup");
@@ -172,7 +172,7 @@ static void keep_startup(struct record_list *nodes, const char *startup)
 	nodes->count = kept;
 }
 
-/* Sessions of these nodes; one may have several. */
+/* Logs out of all sessions of @nodes. A node may have several. */
 static enum adm_status log_out_all(const struct adm *adm, const struct record_list *nodes)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
@@ -205,7 +205,7 @@ static enum adm_status use_all(const struct adm *adm, struct record_list *nodes)
 	return nodes->count > 0 ? adm_login(adm, nodes->records, nodes->count) : no_records(adm);
 }
 
-/* ---- */
+/* ---- dispatch ---- */
 
 static enum adm_status use_records(const struct adm *adm, struct record_list *nodes)
 {

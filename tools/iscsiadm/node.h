@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Nodes: a target at one portal through one interface, each with a record. */
+/* Node records. As in open-iscsi, a node is a target at one portal through one iface. */
 #pragma once
 
 #include "adm.h"
@@ -8,45 +8,50 @@
 
 struct adm_sessions;
 
-/** adm_node_portal - where a record leads. */
+/** adm_node_portal - get the portal of a node record. Returns -EINVAL if it has no address. */
 int adm_node_portal(const struct record *record, struct adm_portal *out);
 
-/** adm_nodes_select - only those stay that the options name by -T, -p and -I. */
+/** adm_nodes_select - drop the entries of @nodes that do not match the options -T, -p and -I. */
 enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *nodes);
 
-/** What a new node is made of. */
+/** The values that identify a new node. */
 struct adm_node_place {
 	const char *target;
 	const struct adm_portal *portal;
-	const char *interface;          /* name of its record */
-	const struct adm_portal *found; /* the portal that told of it; NULL: somebody named it */
+	const char *interface;          /* name of the iface record */
+	const struct adm_portal *found; /* the discovery portal; NULL if added manually */
 };
 
 /**
- * adm_node_fill - a record with the values of iscsid.conf, not written.
+ * adm_node_fill - create a node record in memory, with the defaults from iscsid.conf.
  *
- * Returns 0 and *out, or -ENOENT (no such interface), -EINVAL or -ENOMEM.
+ * Returns 0 and sets *out, or -ENOENT (no such iface), -EINVAL or -ENOMEM.
  */
 int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, struct record **out,
 		  struct fault *fault);
 
-/** adm_node_make - the same, written in the place of one that is there. */
+/** adm_node_create - like adm_node_fill(), but also save the record, replacing an existing one. */
 int adm_node_make(const struct adm *adm, const struct adm_node_place *place, struct record **out,
 		  struct fault *fault);
 
-/** adm_node_is_kept - has @place a record, with any tag, whose login pathd makes at each start? */
+/** adm_node_is_persistent - whether a record for @spec, with any tag, has a persistent login. */
 bool adm_node_is_kept(const struct adm *adm, const struct adm_node_place *place);
 
-/** adm_nodes_are_used - is one of @sessions that of one of @nodes? */
+/** adm_nodes_are_used - whether any of @sessions belongs to one of @nodes. */
 bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes);
 
-/** adm_nodes_delete - their records, and what pathd keeps for the next start. */
+/**
+ * adm_nodes_delete - delete the records and their persistent logins. A node with a session fails.
+ */
 enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list *nodes);
 
-/** adm_nodes_forget - the same without a word, and those that have a session stay. */
+/** adm_nodes_delete_unused - the same, but print nothing and skip nodes that have a session. */
 void adm_nodes_forget(const struct adm *adm, const struct record_list *nodes);
 
-/** A target's and a portal's line is printed once for neighbours. Zeroed before the first. */
+/**
+ * The target and portal that adm_tree_print() printed last, so that consecutive nodes share these
+ * lines. Zero it before the first call.
+ */
 struct adm_tree {
 	char target[256];
 	char portal[ADM_ADDRESS_SIZE + 32];
@@ -55,12 +60,16 @@ struct adm_tree {
 void adm_tree_print(const struct adm *adm, struct adm_tree *tree, const char *target,
 		    const struct adm_portal *portal, const char *interface);
 
-/** adm_node_print_flat - ADDRESS:PORT,TAG TARGET */
+/** adm_node_print_flat - print the line "ADDRESS:PORT,TAG TARGET". */
 void adm_node_print_flat(const struct adm *adm, const char *target,
 			 const struct adm_portal *portal);
 
-/** adm_record_print - all keys; secrets only with -S. */
+/** adm_record_print - print all keys of a record. Secrets are masked unless -S was given. */
 enum adm_status adm_record_print(const struct adm *adm, const struct record *record);
 
-/** adm_record_update - what -n and -v say, all or nothing, in memory. */
+/**
+ * adm_record_update - apply the -n and -v pairs to @record in memory.
+ *
+ * Stops at the first invalid pair. The caller must then not save the partly updated record.
+ */
 enum adm_status adm_record_update(const struct adm *adm, struct record *record);

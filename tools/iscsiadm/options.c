@@ -35,7 +35,7 @@ static const struct option long_options[] = {
 	{ 0 },
 };
 
-/* What each mode takes beside -m and -d. */
+/* The options that each mode accepts in addition to -m and -d. */
 static const struct {
 	const char *name;
 	const char *letters;
@@ -85,7 +85,7 @@ static int read_operation(const char *text, struct adm_options *out, struct faul
 	return fault_set(fault, -EINVAL, "can not recognize operation: '%s'", text);
 }
 
-/* Names and values come in pairs, either of them first. */
+/* -n and -v come in pairs, in either order. */
 static int read_setting(int letter, const char *text, struct adm_options *out, struct fault *fault)
 {
 	struct adm_setting *last = out->setting_count > 0 ? &out->settings[out->setting_count - 1] : NULL;
@@ -105,7 +105,7 @@ static int read_setting(int letter, const char *text, struct adm_options *out, s
 
 static int read_interface(const char *text, struct adm_options *out, struct fault *fault)
 {
-	if (strncmp(text, "pathd:", 6) == 0) /* so are sessions of pathd marked in sysfs */
+	if (strncmp(text, "pathd:", 6) == 0) /* the iface name of pathd's sessions in sysfs */
 		text = "default";
 	if (!*text || strlen(text) > 64)
 		return fault_set(fault, -EINVAL,
@@ -116,7 +116,7 @@ static int read_interface(const char *text, struct adm_options *out, struct faul
 	return 0;
 }
 
-/* Options that are kept as they are; NULL: another one. */
+/* Returns the field for an option whose argument is stored unchanged, or NULL for other options. */
 static const char **text_at(int letter, struct adm_options *out)
 {
 	switch (letter) {
@@ -190,7 +190,10 @@ static int read_option(int letter, const char *text, struct adm_options *out, st
 	}
 }
 
-/* Callers find out by this whether an option is known. */
+/*
+ * Rejects options that the mode does not accept. Callers use this error to detect support for an
+ * option.
+ */
 static int judge(const char *given, const struct adm_options *out, struct fault *fault)
 {
 	const char *letters = out->has_mode ? modes[out->mode].letters : NULL;
@@ -217,7 +220,7 @@ int adm_options_parse(int argc, char **argv, struct adm_options *out, struct fau
 	int letter;
 
 	*out = (struct adm_options){ .print = -1 };
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* makes glibc reinitialize getopt */
 	while ((letter = getopt_long(argc, argv, ":RlDVhm:p:P:T:H:I:U:L:d:r:n:v:o:sSt:uW",
 				     long_options, NULL)) != -1) {
 		if (letter == ':')

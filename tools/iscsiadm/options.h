@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The command line of iscsiadm(8), in every order and spelling that getopt takes. */
+/* The command line of iscsiadm(8), in any order and spelling that getopt_long() accepts. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,7 +17,7 @@ enum adm_mode {
 	ADM_HOST,
 };
 
-/** Bits: a discovery takes several. */
+/** Flags for -o. A discovery can combine several. */
 enum adm_operation {
 	ADM_NEW = 1,
 	ADM_DELETE = 2,
@@ -27,23 +27,23 @@ enum adm_operation {
 	ADM_APPLY = 32,
 };
 
-#define ADM_SETTINGS_MAX 64   /* our limit */
-#define ADM_INTERFACES_MAX 16 /* our limit */
+#define ADM_SETTINGS_MAX 64   /* our own limit */
+#define ADM_INTERFACES_MAX 16 /* our own limit */
 
 /** -n NAME -v VALUE */
 struct adm_setting {
 	const char *name;
-	const char *value; /* NULL: -v is missing */
+	const char *value; /* NULL if -v is missing */
 };
 
-/** Texts are those of argv, or NULL. */
+/** The strings point into argv, or are NULL. */
 struct adm_options {
 	bool help;
 	bool version;
 	bool has_mode;
 	enum adm_mode mode; /* valid if has_mode */
 	unsigned int operations;
-	int print; /* level; -1: none was asked for */
+	int print; /* the level of -P; -1 if not given */
 
 	bool login;
 	bool logout;
@@ -65,5 +65,9 @@ struct adm_options {
 	size_t setting_count;
 };
 
-/** adm_options_parse - 0 or -EINVAL in @fault. Text beside options is passed over. */
+/**
+ * adm_options_parse - parse the command line, ignoring arguments that are not options.
+ *
+ * Returns 0, or -EINVAL in @fault.
+ */
 int adm_options_parse(int argc, char **argv, struct adm_options *out, struct fault *fault);

@@ -8,7 +8,7 @@
 
 #include "portal.h"
 
-/* One text for one address: 2001:DB8:0::5 is 2001:db8::5. */
+/* Converts an IPv6 address to its canonical form: 2001:DB8:0::5 becomes 2001:db8::5. */
 static void normalise(char address[ADM_ADDRESS_SIZE])
 {
 	struct in6_addr bytes;
@@ -26,13 +26,13 @@ static bool read_number(const char *text, long least, long most, long *out)
 	return errno == 0 && end != text && *end == '\0' && *out >= least && *out <= most;
 }
 
-/* Takes the port off the end of @host; NULL: there is none. */
+/* Removes the port and any brackets from @host. Returns the port, or NULL if there is none. */
 static const char *split_port(char *host)
 {
 	char *bracket = host[0] == '[' ? strchr(host, ']') : NULL;
 	char *colon = bracket ? strchr(bracket, ':') : strchr(host, ':');
 
-	if (!bracket && colon && strchr(colon + 1, ':')) /* V6 without a port */
+	if (!bracket && colon && strchr(colon + 1, ':')) /* IPv6 address without a port */
 		return NULL;
 	if (colon)
 		*colon = '\0';
@@ -93,7 +93,7 @@ void adm_portal_resolve(struct adm_portal *portal)
 	freeaddrinfo(found);
 }
 
-/* Records of others, and some arrays, have 2001:db8:0:0:0:0:0:5. */
+/* Other programs' records and some arrays use non-canonical forms such as 2001:db8:0:0:0:0:0:5. */
 static bool is_same_address(const char *a, const char *b)
 {
 	struct in6_addr first, second;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Portals as iscsiadm takes and prints them: ADDRESS, ADDRESS:PORT, [V6]:PORT, each with ,TAG. */
+/*
+ * Portals in iscsiadm's syntax: ADDRESS, ADDRESS:PORT or [IPV6]:PORT, each with an optional ,TAG.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -11,24 +13,24 @@
 #define ADM_ADDRESS_SIZE 256
 #define ADM_PORT 3260
 
-#define ADM_ADDRESSES_MAX 8 /* our limit: of one name */
+#define ADM_ADDRESSES_MAX 8 /* our own limit per host name */
 
 struct adm_portal {
-	char address[ADM_ADDRESS_SIZE]; /* or name; without brackets */
-	char others[ADM_ADDRESSES_MAX][48]; /* addresses of the name; "" behind the last */
-	bool has_port;                  /* else every port matches */
-	uint16_t port;                  /* ADM_PORT without one */
-	int tag;                        /* -1: not known */
+	char address[ADM_ADDRESS_SIZE]; /* or a host name; without brackets */
+	char others[ADM_ADDRESSES_MAX][48]; /* resolved addresses; "" after the last */
+	bool has_port;                  /* if false, any port matches */
+	uint16_t port;                  /* ADM_PORT if not given */
+	int tag;                        /* -1 if unknown */
 };
 
-/** adm_portal_parse - 0 or -EINVAL in @fault. */
+/** adm_portal_parse - parse a portal. Returns 0, or -EINVAL in @fault. */
 int adm_portal_parse(const char *text, struct adm_portal *out, struct fault *fault);
 
-/** adm_portal_resolve - a name stands for its addresses, too. Asks a name server, and may take long. */
+/** adm_portal_resolve - resolve a host name so that its addresses also match. May block on DNS. */
 void adm_portal_resolve(struct adm_portal *portal);
 
-/** adm_portal_matches - is @portal what @wanted means? The tag does not count. */
+/** adm_portal_matches - whether @portal matches @pattern. The tag is ignored. */
 bool adm_portal_matches(const struct adm_portal *wanted, const struct adm_portal *portal);
 
-/** adm_portal_format - ADDRESS:PORT, with brackets where they belong. Returns @text. */
+/** adm_portal_format - format ADDRESS:PORT, with brackets around IPv6. Returns @text. */
 char *adm_portal_format(const struct adm_portal *portal, char text[ADM_ADDRESS_SIZE + 16]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What all kinds of records have in common: shown, and changed by -n and -v. */
+/* Printing a record and updating it with -n and -v, for all kinds of records. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +8,10 @@
 
 #include "node.h"
 
-/* Callers find out by a refusal what a version of iscsiadm can. */
+/*
+ * Keys with a fixed set of values. Callers detect the features of an iscsiadm version by whether it
+ * rejects a value.
+ */
 static const struct {
 	const char *key;
 	const char *values[4];
@@ -33,7 +36,10 @@ static bool allows(const char *key, const char *value)
 	return true;
 }
 
-/* With another value it were another record, and pathd would go on logging in for the old one. */
+/*
+ * Changing one of these keys would turn the record into a different one, while pathd would keep the
+ * persistent login of the old one.
+ */
 static bool names_record(const char *key)
 {
 	static const char *const keys[] = { "node.name", "node.conn[0].address", "node.conn[0].port",

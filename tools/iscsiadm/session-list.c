@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which sessions there are, and which of them are meant. */
+/* Listing pathd's sessions and selecting them by the command-line options. */
 #include <errno.h>
 #include <glob.h>
 #include <json-c/json.h>
@@ -13,7 +13,10 @@
 #include "json.h"
 #include "session.h"
 
-/* One that has never been in, not even before this daemon, or is to end, is none for iscsiadm's callers: they would not log in. */
+/*
+ * Hides sessions that are logging out or have never been logged in, not even before this daemon
+ * started. A caller that saw such a session would skip its login.
+ */
 static bool is_session(struct json_object *session)
 {
 	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
@@ -36,7 +39,7 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 	sessions->count++;
 }
 
-/* Those of the kernel outlive a daemon. */
+/* Kernel sessions survive the daemon, so they may exist while it is not running. */
 static bool kernel_has_sessions(void)
 {
 	glob_t found;
@@ -75,7 +78,7 @@ void adm_sessions_free(struct adm_sessions *sessions)
 	*sessions = (struct adm_sessions){ 0 };
 }
 
-/* A number, or a path in sysfs that has sessionN in it; -1: neither. */
+/* Parses a session ID, or a sysfs path that contains sessionN. Returns -1 if it is neither. */
 static int64_t read_sid(const char *text)
 {
 	const char *in_path = *text == '/' ? strstr(text, "/session") : NULL;
@@ -87,13 +90,16 @@ static int64_t read_sid(const char *text)
 }
 
 struct selection {
-	const char *target; /* NULL: all, likewise the others */
+	const char *target; /* NULL matches all, here and in the next two members */
 	const struct adm_portal *portal;
 	const struct adm_way *way;
-	int64_t sid; /* -1: all */
+	int64_t sid; /* -1 matches all */
 };
 
-/* One that was taken over from iscsid has its name without that pathd was told it. */
+/*
+ * Compares a named initiator with the session's actual name, because a session adopted from iscsid
+ * has its name without "own_initiator" being set.
+ */
 static bool goes_by(const struct adm_session_item *item, const struct adm_way *way)
 {
 	const char *member = *way->initiator ? "initiator" : "own_initiator";

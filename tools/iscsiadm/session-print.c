@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions as iscsiadm(8) prints them. Callers take them apart by blanks, tabs and line numbers. */
+/*
+ * Prints sessions in the format of iscsiadm(8). Callers parse this output by spaces, tabs and line
+ * numbers.
+ */
 #include <json-c/json.h>
 #include <string.h>
 
@@ -10,7 +13,7 @@
 #include "json.h"
 #include "session.h"
 
-/* In a tree an unknown tag is -1. */
+/* The tree format prints an unknown tag as -1. */
 static void print_portal(FILE *out, const char *title, const struct adm_portal *portal)
 {
 	char text[ADM_ADDRESS_SIZE + 16];
@@ -41,7 +44,7 @@ static void print_line(FILE *out, const char *title, const char *text)
 	fprintf(out, "\t\t%s: %s\n", title, text);
 }
 
-/* ADDRESS:PORT, without the port. */
+/* Prints only the address part of @local (ADDRESS:PORT). */
 static void print_local(FILE *out, const char *local)
 {
 	struct adm_portal portal = { .address = "<empty>" };
@@ -98,7 +101,7 @@ static void print_agreed(FILE *out, struct json_object *agreed)
 	static const struct {
 		const char *title;
 		const char *member;
-		const char *yes; /* NULL: a number */
+		const char *yes; /* NULL for a numeric value */
 		const char *no;
 	} rows[] = {
 		{ "HeaderDigest", "header_digest", "CRC32C", "None" },
@@ -189,12 +192,12 @@ enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_
 	return ADM_DONE;
 }
 
-/* What pathd does not count is 0: callers read line by line. */
+/* Counters that pathd does not have are printed as 0, because callers expect every line. */
 static void print_counters(FILE *out, struct json_object *stats)
 {
 	static const struct {
 		const char *title;
-		const char *member; /* "": none */
+		const char *member; /* "" if pathd has no such counter */
 	} rows[] = {
 		{ "txdata_octets", "bytes_out" },
 		{ "rxdata_octets", "bytes_in" },

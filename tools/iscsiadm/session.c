@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Logging out and rescanning; the mode "session". */
+/* `iscsiadm -m session`, and logout and rescan of sessions. */
 #include <errno.h>
 #include <glob.h>
 #include <json-c/json.h>
@@ -17,7 +17,7 @@
 #define WHICH_OF(item)                                                                             \
 	(long long)(item)->sid, (item)->target, (item)->portal.address, (item)->portal.port
 
-/* The one result of a call about one session. */
+/* Waits for a call that concerns one session, and returns its single result. */
 static int end_one(struct adm_call *call)
 {
 	struct json_object *failure;
@@ -30,7 +30,10 @@ static int end_one(struct adm_call *call)
 	return failure ? adm_fault_read(failure, &call->fault) : 0;
 }
 
-/* For every session at once: callers do not wait long. NULL without memory. */
+/*
+ * Starts the calls for all sessions concurrently, because callers have short timeouts. Returns NULL
+ * if out of memory.
+ */
 static struct adm_call *begin_all(const struct adm_sessions *sessions, const char *method)
 {
 	struct adm_call *calls = calloc(sessions->count + 1, sizeof(*calls));
@@ -62,7 +65,7 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 
 		end_one(&calls[i]);
 		status = adm_status_of(&calls[i].fault);
-		if (status == ADM_NOTHING_FOUND) /* gone in between: that was asked for */
+		if (status == ADM_NOTHING_FOUND) /* already gone, which is the desired result */
 			status = ADM_DONE;
 		if (status == ADM_DONE) {
 			fprintf(adm->out, "Logout of " WHICH " successful.\n", WHICH_OF(item));
@@ -80,7 +83,9 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 	return calls ? first : ADM_NO_MEMORY;
 }
 
-/* With node.session.scan = manual pathd has only units that somebody scanned for. */
+/*
+ * With node.session.scan = manual, pathd attaches only the LUNs that were explicitly scanned for.
+ */
 static bool has_wanted_only(struct json_object *session)
 {
 	for (size_t i = 0; i < length_of(session, "options"); i++) {
@@ -107,7 +112,10 @@ static void tell_kernel(const char *path, const char *text)
 		fputs(text, file);
 }
 
-/* This is such a scan, of all units: Longhorn and others log in, and then call it for their disk. */
+/*
+ * For such a session, scans all LUNs through sysfs. Longhorn and other programs log in and then run
+ * a rescan to get their disk.
+ */
 static void scan_host(const struct adm_session_item *item)
 {
 	const char *host = text_of(item->json, "device");
@@ -119,7 +127,10 @@ static void scan_host(const struct adm_session_item *item)
 	tell_kernel(path, "- - -\n");
 }
 
-/* pathd has the kernel read a new size, too, but answers before that. libvirt looks once. */
+/*
+ * Makes the kernel reread the disk sizes now. pathd also does this, but only after it has replied,
+ * and libvirt reads the size only once.
+ */
 static void read_sizes(const struct adm_session_item *item)
 {
 	const char *host = text_of(item->json, "device");
@@ -148,7 +159,10 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 		scan_host(&sessions->items[i]);
 	calls = begin_all(sessions, "Rescan");
 	for (size_t i = 0; calls && i < sessions->count; i++) {
-		/* One that is away looks when it is back. vdsm and libvirt give up on any failure. */
+		/*
+		 * A session that is down rescans when it recovers, so report success: vdsm and
+		 * libvirt abort on any failure.
+		 */
 		const bool is_away = end_one(&calls[i]) == -ENOTCONN;
 		const enum adm_status status = is_away ? ADM_DONE : adm_status_of(&calls[i].fault);
 

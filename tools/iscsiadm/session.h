@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions of pathd as iscsiadm(8) names them, and what can be done with them. */
+/* pathd's sessions as iscsiadm(8) presents them, and the operations on them. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,10 +13,10 @@ struct adm_way;
 struct json_object;
 
 struct adm_session_item {
-	struct json_object *json; /* a Session of the interface */
-	int64_t sid;              /* the kernel's number; ours where the kernel has none */
+	struct json_object *json; /* a Varlink Session object */
+	int64_t sid;              /* the kernel's session ID, or pathd's if there is none */
 	const char *target;
-	struct adm_portal portal; /* as it was asked for, with its tag */
+	struct adm_portal portal; /* the requested portal, with its tag */
 };
 
 struct adm_sessions {
@@ -25,26 +25,30 @@ struct adm_sessions {
 	size_t count;
 };
 
-/** adm_sessions_read - those that are logged in, or were and will be. 0, or a code in @fault. */
+/**
+ * adm_sessions_read - list the sessions that are logged in or are recovering from a failure.
+ *
+ * Returns 0, or a negative errno in @fault.
+ */
 int adm_sessions_read(struct adm_sessions *out, struct fault *fault);
-void adm_sessions_free(struct adm_sessions *sessions); /* for cleanup(), too */
+void adm_sessions_free(struct adm_sessions *sessions); /* also usable with cleanup() */
 
 /**
- * adm_sessions_select - read them, and keep those that the options name by -T, -p, -I and -r.
- * @sessions: empty
+ * adm_sessions_select - list the sessions that match the options -T, -p, -I and -r.
+ * @sessions: must be empty
  *
- * Returns ADM_DONE also when none is left; else what it complained of: ADM_INVALID, ADM_FAILED,
- * ADM_NO_SUCH_SESSION, or why they could not be read.
+ * Returns ADM_DONE even if none matches. Otherwise prints an error and returns ADM_INVALID,
+ * ADM_FAILED, ADM_NO_SUCH_SESSION (for -r), or the status for a failure to read the sessions.
  */
 enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessions);
 
-/** adm_sessions_find - NULL: there is none. */
+/** adm_sessions_find - return the first session that matches, or NULL. */
 const struct adm_session_item *adm_sessions_find(const struct adm_sessions *sessions,
 						 const char *target,
 						 const struct adm_portal *portal,
 						 const struct adm_way *way);
 
-/** adm_sessions_print - one line each; or a tree, with @level 1 to 3. */
+/** adm_sessions_print - print one line per session. The _tree variant prints @level 1 to 3. */
 void adm_sessions_print(const struct adm *adm, const struct adm_sessions *sessions);
 enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_sessions *sessions,
 					int level);

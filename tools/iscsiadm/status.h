@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Exit statuses of iscsiadm(8), by which its callers decide. Source: its manual page. */
+/* The exit statuses of iscsiadm(8), on which its callers depend. Source: its man page. */
 #pragma once
 
 #include "base/fault.h"
@@ -9,15 +9,15 @@ enum adm_status {
 	ADM_FAILED = 1,
 	ADM_NO_MEMORY = 3,
 	ADM_CONNECTION_FAILED = 4,
-	ADM_LOGIN_FAILED = 5, /* may work later */
-	ADM_NO_RECORD = 6,    /* nor a way to write it */
+	ADM_LOGIN_FAILED = 5, /* a retry may succeed */
+	ADM_NO_RECORD = 6,    /* the record is missing or cannot be written */
 	ADM_INVALID = 7,
 	ADM_TIMED_OUT = 8,
 	ADM_NO_DRIVER = 12,
 	ADM_NOT_ALLOWED = 13,
 	ADM_SESSION_EXISTS = 15,
 	ADM_DAEMON_LOST = 18,
-	ADM_LOGIN_REFUSED = 19, /* for good */
+	ADM_LOGIN_REFUSED = 19, /* permanent failure */
 	ADM_NO_DAEMON = 20,
 	ADM_NOTHING_FOUND = 21,
 	ADM_NO_SUCH_SESSION = 22,
@@ -26,8 +26,10 @@ enum adm_status {
 	ADM_IN_USE = 28,
 };
 
-/** adm_status_of - what iscsiadm says to a fault of pathd; its cause counts before its code. */
+/**
+ * adm_status_of - map a pathd error to an exit status. Its cause takes precedence over its errno.
+ */
 enum adm_status adm_status_of(const struct fault *fault);
 
-/** adm_status_text - as iscsiadm explains a status. */
+/** adm_status_text - return iscsiadm's message for a status. */
 const char *adm_status_text(enum adm_status status);

@@ -10,7 +10,7 @@
 #include "deadline.h"
 #include "json.h"
 
-/* Methods that several sources are read from are asked once: these follow each other. */
+/* Sources that share a method are adjacent in the enum, so they can share one reply. */
 static int ask_for(enum metric_source source, const struct metrics_request *request,
 		   int64_t until_ms, struct metric_answers *out, struct fault *fault)
 {
@@ -34,7 +34,10 @@ static int ask_for(enum metric_source source, const struct metrics_request *requ
 	return pathd_ask(request->socket, method, parameters, left_ms, &out->of[source], fault);
 }
 
-/* A path knows its session by a number; what that is bound to is the same after a restart. */
+/*
+ * Copies each session's "from" (its bound interface) to its paths. A path only has the session's
+ * ID, which changes after a restart, whereas "from" does not.
+ */
 static void name_interfaces(struct json_object *sessions, struct json_object *paths)
 {
 	struct json_object *by_id = json_object_new_object();

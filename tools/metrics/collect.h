@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the daemon says of itself now. Blocks, up to a timeout. */
+/* Collects the current state from the daemon. The functions block, with a timeout. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,20 +10,25 @@
 
 struct metrics_request {
 	const char *socket;
-	int timeout_ms; /* for all of it */
+	int timeout_ms; /* for all calls together */
 	bool histograms;
 };
 
 /**
- * metrics_collect - ask for all that the table of metrics reads.
+ * metrics_collect - call all daemon methods that the metrics table reads from.
  *
- * Returns 0, or the error of the daemon or the connection in @fault: then *out says only that it is
- * not up. Either way metrics_forget() ends *out.
+ * Returns 0, or an error from the daemon or the connection in @fault. After an error, *out only
+ * records that the daemon is not up. In both cases, release *out with metrics_release().
  */
 int metrics_collect(const struct metrics_request *request, struct metric_answers *out,
 		    struct fault *fault);
 
 void metrics_forget(struct metric_answers *answers);
 
-/** metrics_text - as text, to be freed; NULL: no memory. @fault: as it was when pathd answers */
+/**
+ * metrics_text - collect the metrics and format them.
+ * @fault: set only if the collection fails
+ *
+ * Returns a string that the caller frees, or NULL if out of memory.
+ */
 char *metrics_text(const struct metrics_request *request, struct fault *fault);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* When patience ends: one moment for all steps of something, in ms of CLOCK_MONOTONIC. */
+/* Deadlines that span several steps of an operation, in milliseconds of CLOCK_MONOTONIC. */
 #pragma once
 
 #include <stdint.h>
@@ -13,7 +13,7 @@ static inline int64_t deadline_in(int timeout_ms)
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000 + timeout_ms;
 }
 
-/** deadline_left - ms, as poll() takes them; 0: it is over. */
+/** deadline_left - return the remaining milliseconds, for poll(). Returns 0 once it has expired. */
 static inline int deadline_left(int64_t deadline_ms)
 {
 	const int64_t left_ms = deadline_ms - deadline_in(0);

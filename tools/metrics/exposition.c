@@ -15,7 +15,7 @@
 
 /* ---- text ---- */
 
-/* @quotes: those of a label's value are escaped, those of a help text must not be. */
+/* Double quotes must be escaped in a label value (@quotes), but not in a help text. */
 static void print_escaped(FILE *out, const char *text, bool quotes)
 {
 	for (; *text; text++) {
@@ -36,7 +36,7 @@ static struct json_object *member_at(struct json_object *object, const char *poi
 	return json_pointer_get(object, pointer, &found) == 0 ? found : NULL;
 }
 
-/* @first: nothing stands before them. */
+/* @first is true if no other labels precede these. */
 static void print_labels(FILE *out, const struct metric_label labels[METRIC_LABELS_MAX],
 			 struct json_object *object, bool first)
 {
@@ -53,7 +53,7 @@ static void print_labels(FILE *out, const struct metric_label labels[METRIC_LABE
 
 struct series {
 	struct json_object *object;
-	char *labels; /* as print_labels() has them */
+	char *labels; /* formatted by print_labels() */
 };
 
 struct source {
@@ -61,7 +61,7 @@ struct source {
 	size_t count;
 };
 
-/* @seen: how often each text was there. */
+/* Formats an object's labels and makes them unique. @seen counts the uses of each label set. */
 static char *name_object(const struct metric_source_row *row, struct json_object *object,
 			 struct json_object *seen)
 {
@@ -125,7 +125,7 @@ static void print_head(FILE *out, const struct metric *metric)
 	fprintf(out, "\n# TYPE %s %s\n", metric->name, types[metric->type]);
 }
 
-/* With the end of its line. @value: NULL for a metric that has no member */
+/* Prints the value and a newline. @value is NULL for a metric without a ->member. */
 static void print_value(FILE *out, const struct metric *metric, struct json_object *value)
 {
 	if (!value)
@@ -153,7 +153,7 @@ static void print_sample(FILE *out, const struct metric *metric, const struct se
 	print_value(out, metric, value);
 }
 
-/* A scraper's bucket has those before it, too. @series: has labels */
+/* Prometheus buckets are cumulative. @series must have at least one label. */
 static void print_histogram(FILE *out, const struct metric *metric, const struct series *series,
 			    struct json_object *latency)
 {

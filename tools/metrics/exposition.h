@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The text that scrapers read, of the daemon's answers.
- * Source: Prometheus, "Exposition formats", text format 0.0.4. OpenMetrics is another one.
+ * Formats the daemon's replies as the text that Prometheus scrapers read.
+ * Source: Prometheus, "Exposition formats", text format 0.0.4. This is not OpenMetrics.
  */
 #pragma once
 
@@ -11,15 +11,15 @@
 
 struct json_object;
 
-/** The answer for each source; NULL: none, and nothing is told of it. */
+/** The daemon's reply for each source. If it is NULL, the metrics of that source are omitted. */
 struct metric_answers {
 	struct json_object *of[METRIC_SOURCE_COUNT];
 };
 
 /**
- * exposition_write - one block for each metric that has a value, in the order of their names.
+ * exposition_write - write one block for each metric that has a value, sorted by name.
  *
- * No two lines have the same name and labels: where labels do not tell objects apart, as two
- * sessions to one portal, those after the first have the label `number`, from 2.
+ * No two lines have the same name and labels. If several objects have identical labels, such as two
+ * sessions to one portal, each one after the first gets the label `number`, counting from 2.
  */
 void exposition_write(FILE *out, const struct metric_answers *answers);

@@ -17,7 +17,7 @@
 
 /* ---- the request ---- */
 
-/* Bytes of the word @word with the space behind it; 0: it does not stand there. */
+/* If @head starts with @word and a space, returns their combined length. Otherwise returns 0. */
 static size_t begins_with(const char *head, size_t length, const char *word)
 {
 	const size_t size = strlen(word);
@@ -66,7 +66,10 @@ static int await(int connection, short events, int64_t until_ms)
 	}
 }
 
-/* Up to the empty line. Returns its length; HTTP_HEAD_MAX: it is longer. */
+/*
+ * Reads until the empty line. Returns the length read, HTTP_HEAD_MAX if the request is too long, or
+ * a negative errno.
+ */
 static int read_head(int connection, int64_t until_ms, char head[HTTP_HEAD_MAX])
 {
 	size_t length = 0;
@@ -106,7 +109,7 @@ static int send_text(int connection, const char *text, int64_t until_ms)
 	return 0;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 static const char *reason_of(int status)
 {

@@ -1,25 +1,27 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The little of HTTP that a scraper needs: one request, one answer. Source: RFC 9112. */
+/* A minimal HTTP server for scrapers, with one request per connection. Source: RFC 9112. */
 #pragma once
 
 #include <stddef.h>
 
-#define HTTP_HEAD_MAX 8192 /* our limit: scrapers send 300 bytes */
+#define HTTP_HEAD_MAX 8192 /* our own limit; scrapers send about 300 bytes */
 
 /**
- * http_judge - what becomes of a request.
- * @head: its first line and headers, @length bytes of anything
+ * http_request_status - validate a request and return the HTTP status for it.
+ * @head: the request line and headers; @length arbitrary bytes
  *
- * Returns a status: 200 for GET or HEAD of /metrics, whatever stands behind a `?`; 400, 404 or 405.
+ * Returns 200 for GET or HEAD of /metrics, with any query string. Otherwise returns 400, 404 or
+ * 405.
  */
 int http_judge(const char *head, size_t length);
 
 /**
- * http_serve - answer one request on a connected stream socket; it stays open.
- * @make: text to be freed, or NULL: 503; called for a request that gets it only
- * @timeout_ms: for the request, and again for the other side to take the answer
+ * http_serve - respond to one request on a connected stream socket, without closing the socket.
+ * @make_body: called only for a valid request; returns a string that this function frees, or NULL
+ *   for status 503
+ * @timeout_ms: applies to receiving the request, and again to sending the response
  *
- * Returns 0, also after an answer that refuses; -ETIMEDOUT, -ENOTCONN: hung up without a request;
- * or another negative errno.
+ * Returns 0, also after an error response. Otherwise returns a negative errno, including
+ * -ETIMEDOUT, and -ENOTCONN if the peer disconnected without sending a complete request.
  */
 int http_serve(int connection, int timeout_ms, char *(*make)(void *owner), void *owner);

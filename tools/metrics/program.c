@@ -17,7 +17,7 @@
 #include "collect.h"
 #include "http.h"
 
-#define TIMEOUT_MS 8000 /* scrapers wait for 10 s */
+#define TIMEOUT_MS 8000 /* scrapers time out after 10 s */
 
 static const char help[] =
 	"usage: pathd-metrics [--no-histograms] [--textfile FILE | --check]\n"
@@ -30,7 +30,7 @@ static const char help[] =
 	"  -h, --help           This text\n";
 
 struct options {
-	const char *textfile; /* NULL: none */
+	const char *textfile; /* NULL if not given */
 	bool check;
 	bool no_histograms;
 	bool help;
@@ -47,7 +47,7 @@ static int parse(int argc, char **argv, struct options *out)
 	};
 	int letter;
 
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* makes glibc reinitialize getopt */
 	opterr = 0;
 	while ((letter = getopt_long(argc, argv, "h", known, NULL)) != -1) {
 		switch (letter) {
@@ -87,17 +87,20 @@ static char *make(void *owner)
 	return metrics_text(&request, job->fault);
 }
 
-/* Others find the whole text there, or that of before. */
+/* Replaces the file atomically, so that readers see either the old or the new text. */
 static int write_file(const char *path, const char *text, struct fault *fault)
 {
 	char fresh[PATH_MAX];
 	int code = -ENAMETOOLONG;
 	struct stat there;
 
-	/* Else root would put a file in the place of /dev/stdout. */
+	/* Otherwise, root could replace something like /dev/stdout with a regular file. */
 	if (lstat(path, &there) == 0 && !S_ISREG(there.st_mode))
 		return fault_set(fault, -EINVAL, "cannot write %s: it is no regular file", path);
-	/* node_exporter reads names that end in .prom; and another run may be at work. */
+	/*
+	 * The PID suffix avoids conflicts with a concurrent run, and hides the temporary file from
+	 * node_exporter, which reads only names that end in .prom.
+	 */
 	if (snprintf(fresh, sizeof(fresh), "%s.%d", path, (int)getpid()) < (int)sizeof(fresh))
 		code = whole_file_write(AT_FDCWD, fresh, path, text, 0644);
 	return code < 0 ? fault_set(fault, code, "cannot write %s: %s", path, strerror(-code)) : 0;
@@ -145,6 +148,9 @@ int metrics_main(int argc, char **argv, int input, FILE *out, FILE *errors)
 		tell(&options, out, &fault);
 	if (fault.code < 0)
 		fprintf(errors, "pathd-metrics: %s\n", fault.text);
-	/* A scraper was told, and whoever hangs up is no fault of ours. */
+	/*
+	 * A scraper got the error in the response, and a client that disconnects is not our
+	 * failure.
+	 */
 	return fault.code < 0 && !scraped;
 }

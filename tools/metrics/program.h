@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* pathd-metrics as a program. */
+/* The entry point of pathd-metrics. */
 #pragma once
 
 #include <stdio.h>
 
 /**
- * metrics_main - see pathd-metrics(8).
- * @input: a connection of a scraper's, or anything else
+ * metrics_main - run pathd-metrics(8).
+ * @input: standard input; if it is a connected socket, it is treated as a scraper's connection
  *
- * Returns the exit status: 0; 1: pathd does not answer, or nothing could be written; 2: usage.
+ * Returns the exit status: 0 on success, 1 if pathd does not respond or the output cannot be
+ * written, 2 for a usage error.
  */
 int metrics_main(int argc, char **argv, int input, FILE *out, FILE *errors);

@@ -6,7 +6,7 @@
 #define SECOND_US 1000000
 #define SECOND_MS 1000
 
-/* Numbers of sessions and disks change with a restart, so nothing is named by them. */
+/* Session IDs and disk names change after a restart, so they do not identify a series. */
 static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 	[METRIC_SOURCE_ITSELF] = { NULL, "", { { 0 } } },
 	[METRIC_SOURCE_STATUS] = { "GetStatus", "", { { 0 } } },
@@ -25,7 +25,7 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 				  { { "map", "/map" },
 				    { "target", "/target" },
 				    { "portal", "/portal" },
-				    { "from", "/from" }, /* of its session */
+				    { "from", "/from" }, /* copied from the path's session */
 				    { "lun", "/lun" } } },
 	[METRIC_SOURCE_RESERVATIONS] = { "ListReservations",
 					 "/reservations",
@@ -43,7 +43,7 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 	{ name, METRIC_GAUGE, METRIC_SOURCE_##source, member, parts, help, { { 0 } } }
 #define HISTOGRAM(name, source, member, help) \
 	{ name, METRIC_HISTOGRAM, METRIC_SOURCE_##source, member, SECOND_US, help, { { 0 } } }
-/* Always 1: the labels are what is told. */
+/* An info metric: its value is always 1, and the labels carry the data. */
 #define TOLD(name, source, help, ...) \
 	{ name, METRIC_GAUGE, METRIC_SOURCE_##source, NULL, 0, help, { __VA_ARGS__ } }
 #define STATE(name, source, help) TOLD(name, source, help, { "state", "/state" })

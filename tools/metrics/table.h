@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What is told of pathd: one row for each metric, one for each list of the daemon's that they are
- * read from. Names, units and labels are promises: boards and alerts of others use them.
+ * The tables that define the exported metrics: one entry per metric, and one per source, which is a
+ * list in a reply from the daemon. Names, units and labels are a stable interface, because users'
+ * dashboards and alerts depend on them.
  * Source: org.pathd.varlink.
  */
 #pragma once
@@ -9,7 +10,7 @@
 #include <stddef.h>
 
 enum metric_source {
-	METRIC_SOURCE_ITSELF, /* nothing is asked: did pathd answer? */
+	METRIC_SOURCE_ITSELF, /* needs no call: whether pathd responded */
 	METRIC_SOURCE_STATUS,
 	METRIC_SOURCE_LOGIN_FAILURES,
 	METRIC_SOURCE_PORTALS,
@@ -23,37 +24,37 @@ enum metric_source {
 
 #define METRIC_LABELS_MAX 6
 
-/** @member: a JSON pointer into the object; what is not there is "" */
+/** @member is a JSON pointer into the object. A missing member yields "". */
 struct metric_label {
 	const char *name;
 	const char *member;
 };
 
 struct metric_source_row {
-	const char *method; /* of org.pathd; NULL: none */
+	const char *method; /* method of org.pathd, or NULL */
 	const char
-		*list; /* where in its answer, a JSON pointer; "": the answer is the one object */
-	struct metric_label labels[METRIC_LABELS_MAX]; /* the same for an object after a restart */
+		*list; /* JSON pointer into the reply; "" if the reply is the only object */
+	struct metric_label labels[METRIC_LABELS_MAX]; /* must be stable across restarts */
 };
 
 enum metric_type {
 	METRIC_GAUGE,
 	METRIC_COUNTER,
-	METRIC_HISTOGRAM, /* its member is a Latency */
+	METRIC_HISTOGRAM, /* ->member is a Varlink Latency object */
 };
 
 struct metric {
-	const char *name; /* with its unit at the end, that of a counter before _total */
+	const char *name; /* ends with the unit; a counter has _total after that */
 	enum metric_type type;
 	enum metric_source source;
-	const char *member; /* a JSON pointer; NULL: the value is 1, and ->labels say what is so */
-	unsigned int parts; /* of its unit that the daemon counts in: 1000 for ms; 0: whole ones */
+	const char *member; /* JSON pointer; NULL if the value is 1 and ->labels carry the data */
+	unsigned int parts; /* divisor from the daemon's unit, such as 1000 for ms; 0 for none */
 	const char *help;
-	struct metric_label labels[METRIC_LABELS_MAX]; /* beside those of the source */
+	struct metric_label labels[METRIC_LABELS_MAX]; /* in addition to those of the source */
 };
 
-/** metric_source_row_of - never NULL. */
+/** metric_source_row_of - return the description of @source; never NULL. */
 const struct metric_source_row *metric_source_row_of(enum metric_source source);
 
-/** metric_at - the table, in the order of names; NULL behind its end. */
+/** metric_at - return the metric at @index, in order of names, or NULL past the end. */
 const struct metric *metric_at(size_t index);

@@ -62,7 +62,7 @@ static const struct service *find_service(int letter)
 	return NULL;
 }
 
-/* Hexadecimal, 0x or not; 0 is a value here: "no key". */
+/* Parses a hexadecimal number with optional 0x. Zero is valid here and means "no key". */
 static int parse_hex(const char *option, const char *text, uint64_t most, uint64_t *out,
 		     struct fault *fault)
 {
@@ -75,7 +75,7 @@ static int parse_hex(const char *option, const char *text, uint64_t most, uint64
 	return 0;
 }
 
-/* What was chosen, as the last step. */
+/* Checks the combination of options after parsing, and sets the service action. */
 static int judge(bool in, const struct service *const *chosen, size_t count,
 		 struct persist_options *out, struct fault *fault)
 {
@@ -103,7 +103,7 @@ int persist_options_parse(int argc, char **argv, struct persist_options *out, st
 	int letter;
 
 	*out = (struct persist_options){ 0 };
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* makes glibc reinitialize getopt */
 	while ((letter = getopt_long(argc, argv, ":iod:krcsGIRLCPAK:S:T:ZYl:v:h", long_options,
 				     NULL)) != -1) {
 		const struct service *service = find_service(letter);
@@ -137,7 +137,7 @@ int persist_options_parse(int argc, char **argv, struct persist_options *out, st
 		case 'h':
 			out->help = true;
 			return 0;
-		case 'Z': /* pathd.conf says it for all units */
+		case 'Z': /* pathd.conf sets APTPL for all LUNs */
 		case 'Y': /* pathd registers on every path */
 		case 'l':
 		case 'v':

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The command line of mpathpersist(8): the letters and names of sg_persist(8). */
+/* The command line of mpathpersist(8), which uses the short and long options of sg_persist(8). */
 #pragma once
 
 #include <stdbool.h>
@@ -12,11 +12,11 @@
 
 struct persist_options {
 	bool help;
-	bool out;             /* change; else read */
-	enum scsi_pr_in read; /* valid unless ->out */
-	struct pr_out change; /* valid with ->out; what was not given is 0 */
-	const char *device;   /* of argv */
+	bool out;             /* PERSISTENT RESERVE OUT if true, otherwise IN */
+	enum scsi_pr_in read; /* valid if ->out is false */
+	struct pr_out change; /* valid if ->out is true; omitted values are 0 */
+	const char *device;   /* points into argv */
 };
 
-/** persist_options_parse - 0 or -EINVAL in @fault. */
+/** persist_options_parse - parse the command line. Returns 0, or -EINVAL in @fault. */
 int persist_options_parse(int argc, char **argv, struct persist_options *out, struct fault *fault);

@@ -13,7 +13,7 @@
 #include "plan.h"
 #include "print.h"
 
-#define TIMEOUT_MS 60000 /* PERSISTENT RESERVE OUT alone has 20 s, on each of several paths */
+#define TIMEOUT_MS 60000 /* PERSISTENT RESERVE OUT may take 20 s on each of several paths */
 
 static int change_unit(const struct persist_options *options, const char *map, struct fault *fault)
 {
@@ -62,7 +62,7 @@ static int read_unit(const struct persist_options *options, const char *map, FIL
 	return 0;
 }
 
-/* A device, or the name of a map: not every map has a device. */
+/* Accepts a block device or a map name, because not every map has a block device. */
 static int find_map(const char *device, char *name, struct fault *fault)
 {
 	struct stat status;

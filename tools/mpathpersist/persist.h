@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The whole of pathd-mpathpersist, for main() and the tests. */
+/* The entry point of pathd-mpathpersist, for main() and the tests. */
 #pragma once
 
 #include <stdio.h>

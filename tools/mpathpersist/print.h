@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Answers as mpathpersist(8) of multipath-tools prints them, for programs that read them with
- * patterns: lvmpersist, fence_mpath.
+ * Prints results in the format of multipath-tools' mpathpersist(8). Programs such as lvmpersist and
+ * fence_mpath parse this output with patterns.
  */
 #pragma once
 
@@ -11,10 +11,10 @@
 
 struct json_object;
 
-/* @reservation: of ListReservations */
+/* @reservation is an entry of a ListReservations reply. */
 void print_keys(FILE *out, struct json_object *reservation);
 void print_reservation(FILE *out, struct json_object *reservation);
 
-/* @data: as the unit answered. Returns 0, or -EPROTO: that was nonsense. */
+/* @data is the LUN's response. These return 0, or -EPROTO if it is malformed. */
 int print_capabilities(FILE *out, const uint8_t *data, size_t length);
 int print_full_status(FILE *out, const uint8_t *data, size_t length);

@@ -14,11 +14,11 @@
 #include "json.h"
 #include "view.h"
 
-#define TIMEOUT_MS 300000 /* os-brick's for one removal: it may have much to write */
-#define RESIZE_TRIES 100  /* 10 s */
+#define TIMEOUT_MS 300000 /* os-brick's limit for one removal, which may flush a lot of data */
+#define RESIZE_TRIES 100  /* 10 s in total */
 #define TRY_US 100000
 
-/* The call's own error, or that of the first object that failed. */
+/* Calls a method. Returns the error of the call itself, or that of the first object that failed. */
 static int ask(const char *socket, const char *method, struct json_object *parameters,
 	       struct fault *fault)
 {
@@ -75,7 +75,7 @@ int action_remove_unused(const char *socket, const struct multipath_view *view, 
 	return result;
 }
 
-/* Sessions of other paths may be down: that is no error of this one. */
+/* Errors are ignored, because the sessions of some paths may be down. */
 static void look_again(const char *socket, const struct multipath_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
@@ -129,7 +129,10 @@ int action_set_queueing(const char *socket, const struct multipath_view *view, c
 	const struct multipath_map *found = multipath_find_map(view, map);
 	struct json_object *parameters = json_object_new_object();
 
-	/* A map of before the daemon's start is not listed until a path leads to it, and queues all the same. */
+	/*
+	 * A map that predates the daemon is not listed until one of its paths is verified, but it
+	 * still queues I/O. So pass on an unknown name.
+	 */
 	give_text(parameters, "map", found ? text_of(found->map, "name") : map);
 	json_object_object_add(parameters, "queueing", json_object_new_boolean(on));
 	return ask(socket, "SetMap", parameters, fault);
@@ -147,10 +150,11 @@ int action_look(const char *socket, const struct multipath_view *view, struct fa
 	parameters = json_object_new_object();
 	give_flag(parameters, "everything", true);
 	result = ask(socket, "Rescan", parameters, fault);
-	return result == -ENOTCONN ? 0 : result; /* a session that is away looks when it is back */
+	/* a session that is down rescans when it recovers */
+	return result == -ENOTCONN ? 0 : result;
 }
 
-/* The session whose SCSI host has the address H:C:T:L. */
+/* Returns the session that owns the SCSI host in @address (H:C:T:L), or NULL. */
 static struct json_object *session_of(const struct multipath_view *view, const char *address)
 {
 	struct json_object *sessions = view->answers[MULTIPATH_SESSIONS];
@@ -175,7 +179,7 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 	char name[256];
 	char address[64];
 
-	/* `del path` failed it by hand where its disk was there still. */
+	/* If the disk still existed, `del path` only failed the path, so reinstate it. */
 	if (path && path->map)
 		return strcmp(text_of(path->path, "state"), "admin_failed") == 0 ?
 			       action_reinstate_path(socket, view, disk, fault) :
@@ -187,7 +191,7 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 		return fault_set(fault, -EPERM, "%s is on no session of pathd", disk);
 	parameters = json_object_new_object();
 	give_text(parameters, "target", text_of(session, "target"));
-	/* The kernel's number has the way of addressing in its first two bits. */
+	/* The top two bits of the kernel's 16-bit LUN are the address method. */
 	give_number(parameters, "lun", atoll(strrchr(address, ':') + 1) & 0x3fff);
 	give_number(parameters, "paths", 1);
 	return ask(socket, "AttachUnit", parameters, fault);

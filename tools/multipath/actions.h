@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What multipathd's commands and multipath's options do to maps and paths, as pathd does it. All
- * block until it is done, up to a timeout. Each returns 0, or a negative errno in @fault: -ENODEV
- * where there is no such thing, -EBUSY where it is in use, -ETIMEDOUT.
+ * Operations on maps and paths for the multipathd commands and multipath options, implemented as
+ * calls to pathd. All of them block until done, with a timeout. Each returns 0, or a negative errno
+ * in @fault, including -ENODEV (no such map or path), -EBUSY (in use) and -ETIMEDOUT.
  */
 #pragma once
 
@@ -12,31 +12,35 @@
 
 struct multipath_view;
 
-/** action_remove_map - flushed; refused while somebody has it open. */
+/** action_remove_map - flush and remove a map. Fails if the map is open. */
 int action_remove_map(const char *socket, const struct multipath_view *view, const char *map,
 		      struct fault *fault);
 
-/** action_remove_unused - all maps that nobody has open. */
+/** action_remove_unused - remove all maps that are not open. */
 int action_remove_unused(const char *socket, const struct multipath_view *view,
 			 struct fault *fault);
 
-/** action_resize_map - as its disks are now. */
+/** action_resize_map - rescan the map's sessions and wait until it has the size of its disks. */
 int action_resize_map(const char *socket, const struct multipath_view *view, const char *map,
 		      struct fault *fault);
 
-/** action_look - at all targets for new units; their maps are there afterwards. */
+/** action_rescan - scan all targets for new LUNs. Their maps exist when this returns. */
 int action_look(const char *socket, const struct multipath_view *view, struct fault *fault);
 
-/** action_add_path - a disk of one of pathd's sessions; -EPERM: it is none, and stays alone. */
+/** action_add_path - make @disk a path of a map. Returns -EPERM if it is not on a pathd session. */
 int action_add_path(const char *socket, const struct multipath_view *view, const char *disk,
 		    struct fault *fault);
 
-/** action_fail_path, action_reinstate_path - by hand. */
+/** action_fail_path, action_reinstate_path - manually fail or reinstate a path. */
 int action_fail_path(const char *socket, const struct multipath_view *view, const char *disk,
 		     struct fault *fault);
 int action_reinstate_path(const char *socket, const struct multipath_view *view, const char *disk,
 			  struct fault *fault);
 
-/** action_set_queueing - what I/O does without a path. @on: as is set for the map; else it fails, until the map is removed. */
+/**
+ * action_set_queueing - enable or disable queueing of I/O while the map has no path.
+ * @on: true restores the map's configured behaviour; false makes I/O fail until queueing is
+ *   restored or the map is removed
+ */
 int action_set_queueing(const char *socket, const struct multipath_view *view, const char *map,
 			bool on, struct fault *fault);

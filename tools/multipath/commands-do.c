@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Commands that change something. */
+/* The multipathd commands that modify maps or paths. */
 #include <errno.h>
 #include <stdbool.h>
 #include <string.h>
@@ -21,7 +21,7 @@ static int add_path(const struct command_call *call, struct fault *fault)
 	return 0;
 }
 
-/* A disk that is gone has no path, or will have none in a moment: callers ask for no more. */
+/* If the disk was deleted, its path is gone or soon will be, which is all that clients need. */
 static int del_path(const struct command_call *call, struct fault *fault)
 {
 	const struct multipath_path *path = multipath_find_path(call->view, call->arguments[0]);
@@ -69,7 +69,7 @@ static int resize_map(const struct command_call *call, struct fault *fault)
 	return action_resize_map(call->socket, call->view, call->arguments[0], fault);
 }
 
-/* Of the map that was named, or of all. */
+/* Applies to the named map, or to all maps if there is no argument. */
 static int set_queueing(const struct command_call *call, bool on, struct fault *fault)
 {
 	int result = 0;
@@ -92,13 +92,16 @@ static int restore_queueing(const struct command_call *call, struct fault *fault
 	return set_queueing(call, true, fault);
 }
 
-/* A table is always that of the map's present paths. */
+/* There is nothing to reload, because pathd always keeps the table in sync with the map's paths. */
 static int reload_map(const struct command_call *call, struct fault *fault)
 {
 	return multipath_find_map(call->view, call->arguments[0]) ? 0 : -ENODEV;
 }
 
-/* pathd does by itself what they are for: it finds what is new, and its maps queue without it. */
+/*
+ * These commands are unnecessary: pathd detects changes automatically, and its maps keep queueing
+ * when it is not running.
+ */
 static int do_nothing(const struct command_call *call, struct fault *fault)
 {
 	return 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Commands that only look. */
+/* The read-only multipathd commands. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -23,7 +23,7 @@ static int show_daemon(const struct command_call *call, struct fault *fault)
 	return 0;
 }
 
-/* Sessions whose units are being looked at. */
+/* Whether any session is still probing its LUNs. */
 static bool is_busy(struct json_object *sessions)
 {
 	for (size_t i = 0; i < length_of(sessions, "sessions"); i++)
@@ -35,7 +35,7 @@ static bool is_busy(struct json_object *sessions)
 static int show_status(const struct command_call *call, struct fault *fault)
 {
 	static const struct {
-		const char *word; /* of the wildcard %T */
+		const char *word; /* value of the wildcard %T */
 		const char *state;
 	} rows[] = { { "faulty", "down" },
 		     { "ready", "up" },

@@ -12,7 +12,7 @@
 
 static const struct command *const tables[] = { command_show_table, command_do_table };
 
-/* Words that mean the same. */
+/* Replaces a synonym with the word that the patterns use. */
 static const char *plain(const char *word)
 {
 	static const struct {
@@ -29,7 +29,7 @@ static const char *plain(const char *word)
 	return word;
 }
 
-/* Does the line follow the pattern? Then the arguments are in @call. */
+/* Whether @words match @pattern. If so, the arguments are stored in @call. */
 static bool matches(const char *pattern, const struct words *words, struct command_call *call)
 {
 	size_t argument = 0;
@@ -58,7 +58,7 @@ static const struct command *find(const struct words *words, struct command_call
 	return NULL;
 }
 
-/* The second line is for people, but for the words that callers look for. */
+/* The second line is for humans, except for the fixed messages below, which clients match. */
 static void write_failure(FILE *out, int result, const struct fault *fault)
 {
 	fputs("fail\n", out);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What multipathd's socket understands, and its answers.
+ * The commands that are accepted on the multipathd socket, and their replies.
  * Source: multipathd(8), "COMMANDS".
  */
 #pragma once
@@ -13,33 +13,34 @@
 
 struct multipath_view;
 
-/** One command that was understood. */
+/** A parsed command and the context in which it runs. */
 struct command_call {
 	const struct command *command;
-	const char *arguments[2]; /* what stands for the '*' of its pattern */
-	const char *socket;       /* pathd's */
+	const char *arguments[2]; /* the words that matched '*' in the pattern */
+	const char *socket;       /* path of pathd's socket */
 	const struct multipath_view *view;
-	FILE *out; /* for the answer; nothing written: "ok" */
+	FILE *out; /* receives the reply; "ok" is sent if it stays empty */
 };
 
 struct command {
-	const char *pattern; /* words; '*' stands for any one; NULL ends a table */
+	const char *pattern; /* '*' matches any one word; NULL terminates the table */
 	/**
-	 * Returns 0; or -EBUSY, -ENODEV, -ETIMEDOUT, which have words that callers know, or another
-	 * negative errno in @fault.
+	 * Returns 0 or a negative errno. -EBUSY, -ENODEV and -ETIMEDOUT produce fixed messages that
+	 * clients recognize. Other errors are described in @fault.
 	 */
 	int (*run)(const struct command_call *call, struct fault *fault);
-	const char *format; /* of its lines; NULL: the last argument, if it has lines */
-	bool changes;       /* only root may */
+	const char *format; /* output format; if NULL, a listing uses the last argument */
+	bool changes;       /* modifies state, so it requires root */
 };
 
 extern const struct command command_show_table[];
 extern const struct command command_do_table[];
 
 /**
- * command_answer - the whole answer to one line.
- * @privileged: the caller is root
+ * command_reply - execute one command line and return the complete reply.
+ * @privileged: the client is root
  *
- * Returns a text to be freed; NULL: no memory. Blocks as long as pathd needs.
+ * Returns a string that the caller frees, or NULL if out of memory. Blocks until pathd has
+ * finished.
  */
 char *command_answer(const char *line, bool privileged, const char *socket);

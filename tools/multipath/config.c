@@ -10,8 +10,8 @@
 #include "view.h"
 
 /*
- * Trident does not work where find_multipaths is yes, on or smart, vdsm warns where
- * user_friendly_names is yes, and dracut reads config_dir.
+ * Other programs depend on these values: Trident does not work if find_multipaths is yes, on or
+ * smart, vdsm warns if user_friendly_names is yes, and dracut reads config_dir.
  */
 static const char *const defaults[][2] = {
 	{ "verbosity", "2" },

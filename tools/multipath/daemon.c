@@ -18,8 +18,8 @@
 struct options {
 	bool foreground;
 	bool help;
-	bool asks;        /* -k */
-	const char *line; /* of -kLINE; NULL: from standard input */
+	bool asks;        /* -k was given */
+	const char *line; /* the LINE of -kLINE; NULL to read standard input */
 };
 
 static void help(FILE *out)
@@ -38,7 +38,7 @@ static int parse(int argc, char **argv, struct options *out)
 {
 	int letter;
 
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* makes glibc reinitialize getopt */
 	opterr = 0;
 	while ((letter = getopt(argc, argv, "+dsv:k::Bnwh")) != -1) {
 		switch (letter) {
@@ -61,7 +61,7 @@ static int parse(int argc, char **argv, struct options *out)
 	return 0;
 }
 
-/* The second line of a failure is all that multipath-tools' own client prints. */
+/* Like the client of multipath-tools, omit the line "fail" and print only the reason after it. */
 static int print_answer(FILE *out, const char *answer)
 {
 	const bool failed = strncmp(answer, "fail", 4) == 0;

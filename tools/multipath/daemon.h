@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* multipathd as a program: with words it is a client, without the service. */
+/* The multipathd program. With a command it acts as a client; without one it runs the service. */
 #pragma once
 
 #include <stdio.h>
 
-/** multipathd_main - returns its exit status: 1 where it failed, or nobody answered. */
+/** multipathd_main - run multipathd. Returns 1 if it fails or gets no reply, otherwise 0. */
 int multipathd_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors);

@@ -5,7 +5,7 @@
 
 #include "view.h"
 
-/* Widths by letter: the same wildcard is as wide wherever it stands. */
+/* Column widths, indexed by wildcard letter. A repeated wildcard has the same width each time. */
 typedef unsigned short widths[128];
 
 static const struct multipath_wildcard *find(const struct multipath_wildcard *table, char letter)
@@ -16,7 +16,7 @@ static const struct multipath_wildcard *find(const struct multipath_wildcard *ta
 	return NULL;
 }
 
-/* One line; @item NULL: the headings. @width NULL: nothing is padded. */
+/* Expands @format once. A NULL @item prints the headings, and a NULL @width disables padding. */
 static void write_line(FILE *out, const char *format, const struct multipath_wildcard *table,
 		       const struct multipath_item *item, const unsigned short *width)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Lines of multipathd: a format with wildcards, filled for each map or path. */
+/* Expands multipathd format strings, whose wildcards stand for fields of a map or path. */
 #pragma once
 
 #include <stdbool.h>
@@ -11,17 +11,18 @@
 struct multipath_view;
 
 /**
- * format_maps, format_paths - one line each, of all maps or paths.
- * @raw: without heading, not padded
+ * format_maps, format_paths - print one line for each map or path.
+ * @raw: omit the heading and the padding
  *
- * A wildcard that nobody knows is left out, with its letter. Writes nothing where there are none.
+ * An unknown wildcard is dropped, including its letter. Prints nothing if there are no maps or
+ * paths.
  */
 void format_maps(FILE *out, const char *format, bool raw, const struct multipath_view *view);
 void format_paths(FILE *out, const char *format, bool raw, const struct multipath_view *view);
 
-/** format_item - one line of one item, not padded, without heading and newline. */
+/** format_item - expand @format for one item, without padding, heading or added newline. */
 void format_item(FILE *out, const char *format, const struct multipath_wildcard *table,
 		 const struct multipath_item *item);
 
-/** format_wildcards - which there are, for people. */
+/** format_wildcards - print the list of wildcards, for `show wildcards`. */
 void format_wildcards(FILE *out);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Fields of maps and path groups. */
+/* The format wildcards for maps and path groups. */
 #include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "wildcards.h"
 #include "wildcards-internal.h"
 
-#define CHECK_INTERVAL_MS 5000 /* multipathd's: it counts the time without a path in checks */
+#define CHECK_INTERVAL_MS 5000 /* multipathd's interval; it counts time without a path in checks */
 
 static bool says(const struct multipath_item *item, const char *member, const char *word)
 {
@@ -83,15 +83,15 @@ static void write_path_faults(const struct multipath_item *item, char *field)
 	multipath_put(field, "%lld", (long long)failures);
 }
 
-/* A table was loaded once at least; pathd does not count how often. */
+/* pathd does not count table loads. If the device exists, there was at least one. */
 static void write_loads(const struct multipath_item *item, char *field)
 {
 	multipath_put(field, *device(item) ? "1" : "0");
 }
 
 /*
- * pathd counts no switches of groups and no times without a path; and its tables name no hardware
- * handler, as the kernel keeps what it attached to the disk.
+ * pathd does not count path group switches or time without a path. Its tables specify no hardware
+ * handler, because the kernel keeps the one that it attached to the disk.
  */
 static void write_zero(const struct multipath_item *item, char *field)
 {
@@ -160,7 +160,7 @@ const struct multipath_wildcard multipath_map_wildcards[] = {
 
 /* ---- path groups ---- */
 
-/* The kernel's selector of each policy; of the others it is round-robin. */
+/* Maps the policy to the kernel's path selector. All other policies use round-robin. */
 static void write_selector(const struct multipath_item *item, char *field)
 {
 	multipath_put(field, says(item, "policy", "least-queue-depth") ? "queue-length 0" :
@@ -168,7 +168,7 @@ static void write_selector(const struct multipath_item *item, char *field)
 									 "round-robin 0");
 }
 
-/* Of what can be used, as the mean that multipathd orders groups by. */
+/* The mean priority of the group's usable paths, which is what multipathd orders groups by. */
 static void write_group_priority(const struct multipath_item *item, char *field)
 {
 	const int64_t group = multipath_group_of(item->path);

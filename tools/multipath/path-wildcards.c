@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Fields of paths. */
+/* The format wildcards for paths, and the helpers that all wildcard tables share. */
 #include <inttypes.h>
 #include <json-c/json.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 
 #define UNKNOWN "[undef]"
 
-/* ---- for all tables ---- */
+/* ---- helpers for all tables ---- */
 
 void multipath_put(char *field, const char *format, ...)
 {
@@ -82,7 +82,7 @@ int multipath_priority(const struct multipath_path *path)
 	return 0;
 }
 
-/* ---- its place ---- */
+/* ---- addresses and names of a path ---- */
 
 static const char *disk(const struct multipath_item *item)
 {
@@ -121,7 +121,7 @@ static void write_number(const struct multipath_item *item, char *field)
 	multipath_put_file(field, item->path->view, disk(item), "dev", "#:#");
 }
 
-/* The kernel's number has the way of addressing in it; its 16-bit parts are in the other order. */
+/* The kernel's LUN includes the address method, and has its 16-bit levels in reverse order. */
 static void write_lun(const struct multipath_item *item, char *field)
 {
 	char address[64];
@@ -158,7 +158,7 @@ static void write_protocol(const struct multipath_item *item, char *field)
 						     "unspec");
 }
 
-/* iSCSI: our address, without the port. */
+/* For iSCSI, the host adapter is the local address without the port. */
 static void write_adapter(const struct multipath_item *item, char *field)
 {
 	char *port;
@@ -191,7 +191,7 @@ static void write_foreign(const struct multipath_item *item, char *field)
 	multipath_put(field, "--");
 }
 
-/* ---- its unit ---- */
+/* ---- properties of the LUN ---- */
 
 static const char *known(const struct multipath_item *item, const char *member)
 {
@@ -221,7 +221,7 @@ static void write_largest_request(const struct multipath_item *item, char *field
 	multipath_put_file(field, item->path->view, disk(item), "queue/max_sectors_kb", "n/a");
 }
 
-/* ---- its state ---- */
+/* ---- state of a path ---- */
 
 static void write_state(const struct multipath_item *item, char *field)
 {
@@ -267,7 +267,7 @@ static void write_checker(const struct multipath_item *item, char *field)
 	multipath_put(field, "tur");
 }
 
-/* pathd tests when it must, not by a clock that could be shown. */
+/* pathd checks paths as needed, not on a fixed schedule that could be shown here. */
 static void write_next_check(const struct multipath_item *item, char *field)
 {
 	multipath_put(field, item->map ? ".......... 0/0" : "orphan");

@@ -21,16 +21,16 @@
 
 struct run {
 	const struct multipath_view *view;
-	const char *device; /* NULL: none was named */
+	const char *device; /* NULL if none was given */
 	const char *socket;
-	bool names;   /* -v1: only these */
+	bool names;   /* -v1: print only map names */
 	bool checked; /* -ll */
 	FILE *out;
 };
 
-/* ---- looking ---- */
+/* ---- queries ---- */
 
-/* The one that was named, or that the named disk is a path of; NULL: none. */
+/* Returns the map that the device argument names, or that it is a path of, or NULL. */
 static const struct multipath_map *map_meant(const struct run *run)
 {
 	const struct multipath_map *map = run->device ? multipath_find_map(run->view, run->device) : NULL;
@@ -69,7 +69,8 @@ static int has_usable_path(const struct run *run, struct fault *fault)
 static int is_path(const struct run *run, struct fault *fault)
 {
 	const struct multipath_path *path = multipath_find_path(run->view, run->device);
-	const bool is = path && *text_of(path->path, "map"); /* which may be made just now */
+	/* the map may still be being created */
+	const bool is = path && *text_of(path->path, "map");
 
 	fprintf(run->out, "DM_MULTIPATH_DEVICE_PATH=\"%d\"\n", is);
 	return is ? 0 : -ENODEV;
@@ -89,7 +90,7 @@ static int flush(const struct run *run, struct fault *fault)
 
 	if (result == -EBUSY)
 		return fault_set(fault, -EBUSY, "%s: map in use", run->device);
-	if (result == -ENODEV || result == -ENOENT) /* another call took it away just now */
+	if (result == -ENODEV || result == -ENOENT) /* a concurrent call has just removed it */
 		return fault_set(fault, -ENODEV, "'%s' is not a valid argument", run->device);
 	return result;
 }
@@ -99,7 +100,7 @@ static int flush_all(const struct run *run, struct fault *fault)
 	return action_remove_unused(run->socket, run->view, fault);
 }
 
-/* Of a disk: its session alone is asked, which takes less time. */
+/* If the argument is a disk, attach only its LUN, which is faster than rescanning all sessions. */
 static int make(const struct run *run, struct fault *fault)
 {
 	if (run->device && multipath_find_map(run->view, run->device))
@@ -109,7 +110,10 @@ static int make(const struct run *run, struct fault *fault)
 	return action_look(run->socket, run->view, fault);
 }
 
-/* Callers say so when a unit has grown, and take the map's size from then on. */
+/*
+ * Programs run `multipath -r` after a LUN has grown, and expect the map to have the new size when
+ * it returns.
+ */
 static int reload(const struct run *run, struct fault *fault)
 {
 	const struct multipath_map *map = map_meant(run);
@@ -121,7 +125,7 @@ static int reload(const struct run *run, struct fault *fault)
 
 /* ---- the list of WWIDs ---- */
 
-/* Of a map, of a disk, or as it was given. */
+/* Gets the WWID of the named map or disk. Any other argument is taken as a WWID. */
 static void find_wwid(const struct run *run, char wwid[WWID_SIZE])
 {
 	const struct multipath_map *map = map_meant(run);
@@ -161,16 +165,19 @@ static int reset_wwids(const struct run *run, struct fault *fault)
 	return 0;
 }
 
-/* ---- for udev's rules, which must not wait for a daemon ---- */
+/* ---- for udev rules, which must not wait for a daemon ---- */
 
-/* pathd's disks never get here: its own rules mark them before. */
+/* `multipath -u` never runs for pathd's disks, because pathd's own udev rules mark them earlier. */
 static int udev_path(const struct run *run, struct fault *fault)
 {
 	fputs("DM_MULTIPATH_DEVICE_PATH=\"0\"\n", run->out);
 	return -ENODEV;
 }
 
-/* What pathd's own rules, which come later, find out. */
+/*
+ * `multipath -U` always succeeds. pathd's own udev rules, which run later, determine the map's
+ * state.
+ */
 static int udev_map(const struct run *run, struct fault *fault)
 {
 	return 0;
@@ -181,8 +188,8 @@ static int udev_map(const struct run *run, struct fault *fault)
 struct form {
 	int letter;
 	int (*run)(const struct run *run, struct fault *fault);
-	bool alone;  /* asks no daemon */
-	bool device; /* needs one */
+	bool alone;  /* does not contact the daemon */
+	bool device; /* requires a device argument */
 };
 
 static const struct form forms[] = {
@@ -199,7 +206,7 @@ static const struct form forms[] = {
 	{ 'r', .run = reload },
 	{ 'u', .run = udev_path, .alone = true },
 	{ 'U', .run = udev_map, .alone = true },
-	{ 0, .run = make }, /* no option */
+	{ 0, .run = make }, /* the default */
 };
 
 static void help(FILE *out)
@@ -230,13 +237,13 @@ static const struct form *find_form(int letter)
 	return form;
 }
 
-/* Returns the form; NULL: misused, or help was asked for (*letter is 'h'). */
+/* Returns the selected mode, or NULL for a usage error or for -h (then *letter is 'h'). */
 static const struct form *parse(int argc, char **argv, struct run *run, int *letter)
 {
 	const struct form *form = find_form(0);
 	bool dry = false;
 
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* makes glibc reinitialize getopt */
 	opterr = 0;
 	while ((*letter = getopt(argc, argv, "aBcCdeFfhil::p:qR:rTtUuv:Wwb:")) != -1) {
 		if (*letter == 'h' || *letter == '?')

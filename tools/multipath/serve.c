@@ -25,10 +25,13 @@
 #include "wire.h"
 
 #define STACK_BYTES (256 << 10)
-/* Our limits: each has three descriptors at most. Root's wait in the socket's queue. */
+/*
+ * Our own limits. A connection uses at most three descriptors. At CONNECTIONS_MAX, further clients
+ * wait in the listen backlog.
+ */
 #define CONNECTIONS_MAX 300
-#define CONNECTIONS_OF_USERS 200 /* they may look, but not keep root out */
-#define SEND_TIMEOUT_S 60        /* for who does not read his answer */
+#define CONNECTIONS_OF_USERS 200 /* so that unprivileged clients cannot lock root out */
+#define SEND_TIMEOUT_S 60        /* for clients that do not read their reply */
 #define SOCKETS_MAX 4
 
 static atomic_int connections;
@@ -87,7 +90,7 @@ static void on_caller(int listener)
 	const int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
 
 	if (connection < 0)
-		usleep(10000); /* no descriptor is left: others give theirs back */
+		usleep(10000); /* out of descriptors; wait for other connections to close */
 	else if (atomic_load(&connections) >= CONNECTIONS_OF_USERS && !is_root(connection))
 		close(connection);
 	else
@@ -96,7 +99,10 @@ static void on_caller(int listener)
 
 /* ---- the sockets ---- */
 
-/* Tells pathd that this multipathd takes no maps; held as long as the process lives. */
+/*
+ * The lock lets pathd see that this multipathd does not claim maps. It is held until the process
+ * exits.
+ */
 static int hold_lock(struct fault *fault)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The service that answers multipathd's sockets. */
+/* The service that handles connections to multipathd's sockets. */
 #pragma once
 
 #include "base/fault.h"
 
 /**
- * serve - until SIGTERM or SIGINT.
+ * serve - accept and handle connections until SIGTERM or SIGINT arrives.
  *
- * Listens where the service manager says, else where multipathd does. Each connection has a thread:
- * one that waits for its map to be free holds up nobody. Returns 0, or a negative errno in @fault.
+ * Listens on the sockets passed by the service manager or, if there are none, on multipathd's usual
+ * sockets. Each connection has its own thread, so a client that waits for a busy map does not block
+ * the others. Returns 0, or a negative errno in @fault.
  */
 int serve(struct fault *fault);

@@ -9,14 +9,17 @@
 #include "json.h"
 #include "view.h"
 
-/* One field of the JSON: its name, and the wildcard that has its value. */
+/* A member of the JSON output, and the wildcard that provides its value. */
 struct member {
 	const char *name;
 	char letter;
 	bool number;
 };
 
-/* The first path behind those of the group that begins with @first; others are the last. */
+/*
+ * Returns the index after the last path of the group that starts at @first. Paths without a group
+ * come last.
+ */
 static size_t end_of_group(const struct multipath_map *map, size_t first)
 {
 	size_t next = first + 1;
@@ -29,7 +32,7 @@ static size_t end_of_group(const struct multipath_map *map, size_t first)
 
 /* ---- the tree ---- */
 
-/* Columns are not padded: LXD looks for "active ready running" with single blanks. */
+/* Columns are not padded, because LXD searches for "active ready running" with single spaces. */
 static void print_group(FILE *out, const struct multipath_map *map, bool checked, size_t first,
 			size_t end)
 {
@@ -63,7 +66,7 @@ void topology_print(FILE *out, const struct multipath_map *map, bool checked)
 	}
 }
 
-/* ---- JSON, laid out as the original's ---- */
+/* ---- JSON, with the same layout as multipathd's ---- */
 
 static const struct member map_members[] = {
 	{ "name", .letter = 'n' },
@@ -122,7 +125,7 @@ static void write_text(FILE *out, const char *text)
 	json_object_put(string);
 }
 
-/* The members of one object, each in a line; what comes behind the last is the caller's. */
+/* Prints the members of one object, one per line. The caller prints what follows the last one. */
 static void write_members(FILE *out, int indent, const struct member *members,
 			  const struct multipath_wildcard *table, const struct multipath_item *item)
 {

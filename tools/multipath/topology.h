@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Maps with their groups and paths: the tree that `multipath -ll` draws, and `show maps json`. */
+/* Prints maps with their path groups and paths, for `multipath -ll` and `show maps json`. */
 #pragma once
 
 #include <stdbool.h>
@@ -8,8 +8,11 @@
 struct multipath_map;
 struct multipath_view;
 
-/** topology_print - the tree of one map. @checked: with what only tests of its paths tell. */
+/**
+ * topology_print - print the tree of one map.
+ * @checked: include priorities and path checker states, as `multipath -ll` does
+ */
 void topology_print(FILE *out, const struct multipath_map *map, bool checked);
 
-/** topology_json - one object: of @only, or of all maps where it is NULL. */
+/** topology_json - print a JSON object for the map @only, or for all maps if @only is NULL. */
 void topology_json(FILE *out, const struct multipath_view *view, const struct multipath_map *only);

@@ -15,9 +15,9 @@
 #include "client.h"
 #include "json.h"
 
-#define TIMEOUT_MS 10000 /* our limit: the daemon answers at once, whatever hangs below it */
+#define TIMEOUT_MS 10000 /* our own limit; the daemon replies immediately, even if storage hangs */
 
-/* ---- what belongs together ---- */
+/* ---- linking paths to their maps and sessions ---- */
 
 static struct json_object *find_session(struct json_object *sessions, int64_t id)
 {
@@ -30,7 +30,7 @@ static struct json_object *find_session(struct json_object *sessions, int64_t id
 	return NULL;
 }
 
-/* Paths come in the order of maps, so that the last one's map is most often this one's, too. */
+/* Paths are sorted by map, so try @last, the previous path's map, first. */
 static struct multipath_map *map_of(struct multipath_view *view, const char *name,
 				    struct multipath_map *last)
 {
@@ -44,7 +44,10 @@ static struct multipath_map *map_of(struct multipath_view *view, const char *nam
 	return NULL;
 }
 
-/* One that is new was never there, or was removed, and its callers wait until nobody names it. */
+/*
+ * Skips maps in the state "new", which are not usable yet or have been removed. After a removal,
+ * clients wait until the map is no longer listed.
+ */
 static void add_maps(struct multipath_view *view)
 {
 	struct json_object *answer = view->answers[MULTIPATH_MAPS];
@@ -73,7 +76,10 @@ static void join(struct multipath_view *view)
 		view->paths[i] = (struct multipath_path){ view, path, session, map };
 		if (map && map->path_count == 0)
 			map->paths = &view->paths[i];
-		/* One that joined between two answers may stand elsewhere. */
+		/*
+		 * A path that joined the map between two replies may not be adjacent to the map's
+		 * other paths.
+		 */
 		if (map && map->paths + map->path_count == &view->paths[i])
 			map->path_count++;
 	}
@@ -116,7 +122,7 @@ void multipath_view_free(struct multipath_view *view)
 	*view = (struct multipath_view){ 0 };
 }
 
-/* ---- by name ---- */
+/* ---- lookup by name ---- */
 
 void multipath_kernel_name(const char *name, char *out, size_t size)
 {

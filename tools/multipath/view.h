@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * All maps and paths of pathd at one moment, as multipathd's formats show them: what the daemon
- * knows, and beside it what only sysfs tells of their disks.
+ * A snapshot of all of pathd's maps and paths, for the multipathd output formats. It holds the
+ * daemon's replies, and gives access to the disk attributes that are available only in sysfs.
  * Source: org.pathd.varlink, ListMaps, ListPaths and ListSessions.
  */
 #pragma once
@@ -15,58 +15,63 @@ struct multipath_view;
 
 struct multipath_map {
 	const struct multipath_view *view;
-	struct json_object *map;            /* as ListMaps has it */
-	const struct multipath_path *paths; /* in the order of their groups */
+	struct json_object *map;            /* entry of ListMaps */
+	const struct multipath_path *paths; /* ordered by path group */
 	size_t path_count;
 };
 
 struct multipath_path {
 	const struct multipath_view *view;
-	struct json_object *path;        /* as ListPaths has it */
-	struct json_object *session;     /* as ListSessions has it; NULL: it ended just now */
-	const struct multipath_map *map; /* NULL: it is in none */
+	struct json_object *path;        /* entry of ListPaths */
+	struct json_object *session;     /* entry of ListSessions; NULL if it was just removed */
+	const struct multipath_map *map; /* NULL if the path is in no map */
 };
 
 enum { MULTIPATH_MAPS, MULTIPATH_PATHS, MULTIPATH_SESSIONS, MULTIPATH_ANSWERS };
 
 struct multipath_view {
-	const char *sys; /* "/sys"; another folder in tests */
+	const char *sys; /* "/sys", or another directory in tests */
 	struct json_object *answers[MULTIPATH_ANSWERS];
 	struct multipath_map *maps;
 	size_t map_count;
-	struct multipath_path *paths; /* those of one map stand together */
+	struct multipath_path *paths; /* the paths of one map are adjacent */
 	size_t path_count;
 };
 
-/** multipath_view_read - ask the daemon. Returns 0, or a negative errno in @fault. Blocks. */
+/** multipath_view_read - query the daemon. Blocks. Returns 0, or a negative errno in @fault. */
 int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault);
 
-/** multipath_view_free - a zeroed one is allowed. */
+/** multipath_view_free - free the contents of @view, which may be zero-initialized. */
 void multipath_view_free(struct multipath_view *view);
 
 /**
- * multipath_find_map - by name, alias, WWID, kernel's name, or a device node that is one of these.
- * Returns NULL: there is none.
+ * multipath_find_map - find a map by name, alias, WWID, kernel name or device node.
+ *
+ * Returns NULL if there is no such map.
  */
 const struct multipath_map *multipath_find_map(const struct multipath_view *view, const char *name);
 
-/** multipath_find_path - by its disk, "sdb" or "/dev/sdb", or the disk's number, "8:16". */
+/** multipath_find_path - find a path by disk name ("sdb", "/dev/sdb") or device number ("8:16"). */
 const struct multipath_path *multipath_find_path(const struct multipath_view *view,
 						 const char *name);
 
-/** multipath_kernel_name - "dm-3" of "/dev/mapper/data"; of what is no link, the last part. */
+/**
+ * multipath_kernel_name - resolve symlinks in a path and return its last component in @out.
+ *
+ * For example, "/dev/mapper/data" yields "dm-3".
+ */
 void multipath_kernel_name(const char *name, char *out, size_t size);
 
 /**
- * multipath_disk_text - what a file below the disk's folder in sysfs says, in one line.
- * @disk: "sdb", "dm-3"; "" has no folder
- * @file: "device/state"
+ * multipath_disk_text - read the first line of a sysfs attribute of a block device.
+ * @disk: for example "sdb" or "dm-3"; may be ""
+ * @file: for example "device/state"
  *
- * Returns @out; "" when it cannot be read.
+ * Returns @out, which is "" if the attribute cannot be read.
  */
 const char *multipath_disk_text(const struct multipath_view *view, const char *disk,
 				const char *file, char *out, size_t size);
 
-/** multipath_disk_address - HOST:CHANNEL:TARGET:LUN of a disk, or "". Returns @out. */
+/** multipath_disk_address - get a disk's HOST:CHANNEL:TARGET:LUN, or "". Returns @out. */
 const char *multipath_disk_address(const struct multipath_view *view, const char *disk, char *out,
 				   size_t size);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the tables of wildcards share. */
+/* Helpers shared by the wildcard tables. */
 #pragma once
 
 #include <stdint.h>
@@ -7,15 +7,17 @@
 struct multipath_path;
 struct multipath_view;
 
-/** multipath_put - write a field; what is too long is cut. */
+/** multipath_put - format the value of a field, truncating it to MULTIPATH_FIELD_SIZE. */
 void multipath_put(char *field, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/** multipath_put_size - "10G", "1.5T". */
+/** multipath_put_size - format a size, such as "10G" or "1.5T". */
 void multipath_put_size(char *field, int64_t bytes);
 
-/** multipath_put_file - a file of the disk in sysfs, or @otherwise. */
+/** multipath_put_file - copy a sysfs attribute of @disk, or @fallback if it is unreadable. */
 void multipath_put_file(char *field, const struct multipath_view *view, const char *disk,
 			const char *file, const char *otherwise);
 
-/** multipath_priority - as multipathd's "alua" gives it; 1 where the unit has no ALUA. */
+/**
+ * multipath_priority - the priority as multipathd's "alua" prioritizer computes it; 1 without ALUA.
+ */
 int multipath_priority(const struct multipath_path *path);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What stands for a field of a map, a path group or a path in multipathd's formats: "%w" is the
- * WWID. One row each: letter, heading, how to get it.
+ * The wildcards in multipathd's format strings. Each one stands for a field of a map, path group or
+ * path; for example, "%w" is the WWID. A table entry has the letter, the heading and the source of
+ * the value.
  * Source: multipathd(8), `show wildcards` of multipath-tools 0.9.4 and later.
  */
 #pragma once
@@ -15,17 +16,20 @@ struct multipath_path;
 
 #define MULTIPATH_FIELD_SIZE 256
 
-/** What a field is of: a map; or a path, whose map may be NULL; of a group, its first path. */
+/**
+ * The object that a field describes: a map, or a path, whose ->map may be NULL. A path group is
+ * represented by its first path.
+ */
 struct multipath_item {
 	const struct multipath_map *map;
 	const struct multipath_path *path;
 };
 
 struct multipath_wildcard {
-	char letter; /* 0 ends a table */
+	char letter; /* 0 terminates the table */
 	const char *heading;
-	const char *member; /* of the map, or of the path, as org.pathd has it; NULL: see ->write */
-	/** Optional. Writes the field, MULTIPATH_FIELD_SIZE bytes at most; @field is "" before. */
+	const char *member; /* JSON member of the map or path; NULL if ->write is set */
+	/** Optional. Writes at most MULTIPATH_FIELD_SIZE bytes to @field, which is initially "". */
 	void (*write)(const struct multipath_item *item, char *field);
 };
 
@@ -33,12 +37,16 @@ extern const struct multipath_wildcard multipath_map_wildcards[];
 extern const struct multipath_wildcard multipath_path_wildcards[];
 extern const struct multipath_wildcard multipath_group_wildcards[];
 
-/** multipath_field - the text of one field of @item. */
+/** multipath_field - format one field of @item. */
 void multipath_field(const struct multipath_wildcard *wildcard, const struct multipath_item *item,
 		     char field[MULTIPATH_FIELD_SIZE]);
 
-/** multipath_group_of - the number of its path group; -1: none. */
+/** multipath_group_of - return the number of the path's group, or -1 if it is in none. */
 int64_t multipath_group_of(const struct multipath_path *path);
 
-/** multipath_check - "ready", "ghost", "faulty" or "undef", which callers know; %T. */
+/**
+ * multipath_checker_state - return the value of %T: "ready", "ghost", "faulty" or "undef".
+ *
+ * Programs that call multipathd match these words.
+ */
 const char *multipath_check(const struct multipath_path *path);

@@ -15,7 +15,9 @@
 
 #define BACKLOG 128
 
-/* A '@' stands for the NUL that begins an abstract name, which has none at its end. */
+/*
+ * A leading '@' stands for the NUL that starts an abstract name. Such a name has no trailing NUL.
+ */
 static socklen_t fill_address(const char *name, struct sockaddr_un *address)
 {
 	const bool abstract = *name == '@';
@@ -72,7 +74,7 @@ int wire_listen(const char *name, struct fault *fault)
 		return fault_set(fault, -errno, "no socket: %s", strerror(errno));
 	if (*name != '@')
 		unlink(name);
-	/* Everybody may ask; who may change something is seen by his credentials. */
+	/* Any user may connect. The peer's credentials determine whether it may change anything. */
 	if (bind(listener, (const struct sockaddr *)&address, length) < 0 ||
 	    (*name != '@' && chmod(name, 0666) < 0) || listen(listener, BACKLOG) < 0)
 		return fault_set(fault, -errno, "cannot listen on %s: %s", name,
@@ -80,7 +82,7 @@ int wire_listen(const char *name, struct fault *fault)
 	return take_fd(&listener);
 }
 
-/* ---- texts ---- */
+/* ---- messages ---- */
 
 static int send_all(int connection, const void *bytes, size_t length)
 {

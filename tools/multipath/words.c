@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Moves the word to @to, without its quotes; returns what comes behind it. */
+/* Copies one word to *to without its quotes. Returns the position after the word. */
 static const char *take_word(const char *from, char **to)
 {
 	bool quoted = false;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A command line as multipathd takes it: words between blanks, a text in "…" is one. */
+/*
+ * Splitting and joining of multipathd command lines. Whitespace separates words, except within
+ * double quotes.
+ */
 #pragma once
 
 #include <stddef.h>
@@ -7,23 +10,24 @@
 #define WORDS_MAX 16
 
 struct words {
-	char *text; /* which they stand in */
+	char *text; /* the buffer that ->word points into */
 	const char *word[WORDS_MAX];
 	size_t count;
 };
 
 /**
- * words_split - of a line; freed with words_free().
+ * words_split - split @line into words. Release the result with words_free().
  *
- * A quote that is not closed goes to the end. Returns 0, -E2BIG or -ENOMEM.
+ * An unterminated quote extends to the end of the line. Returns 0, -E2BIG or -ENOMEM.
  */
 int words_split(const char *line, struct words *out);
 
-/** words_free - a zeroed one is allowed. */
+/** words_free - free the contents of @words, which may be zero-initialized. */
 void words_free(struct words *words);
 
 /**
- * words_join - one line of arguments, as the client sends it: one with blanks stands in "…".
- * Returns it, to be freed; NULL: no memory.
+ * words_join - join arguments into a command line, quoting those that contain whitespace.
+ *
+ * Returns a string that the caller frees, or NULL if out of memory.
  */
 char *words_join(int count, char *const *arguments);

@@ -24,7 +24,7 @@
 	"# NOTE: This file is automatically maintained by multipath.\n#\n"                         \
 	"# Valid WWIDs:\n"
 
-/* The open folder, locked until it is closed: commands run side by side. */
+/* Opens the directory and locks it until it is closed, because commands can run concurrently. */
 static int open_folder(struct fault *fault)
 {
 	const char *test = getenv("MULTIPATH_FOLDER");
@@ -41,7 +41,7 @@ static int open_folder(struct fault *fault)
 	return fault->code;
 }
 
-/* @print: all that the file shall have; it may read the old one in @folder meanwhile */
+/* Replaces the file with the output of @print, which may read the old file in @dir. */
 static int rewrite(void (*print)(int folder, const void *what, FILE *out), const void *what,
 		   struct fault *fault)
 {
@@ -63,7 +63,7 @@ static int rewrite(void (*print)(int folder, const void *what, FILE *out), const
 	return result < 0 ? fault_set(fault, result, NAME ": %s", strerror(-result)) : 0;
 }
 
-/* Copies all lines but that of @wwid; true: there was one. */
+/* Copies all lines except that of @wwid. Returns true if @wwid was listed. */
 static bool copy_others(int folder, const char *wwid, FILE *out)
 {
 	const int fd = openat(folder, NAME, O_RDONLY | O_CLOEXEC);

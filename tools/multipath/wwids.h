@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The list of WWIDs that multipath-tools knows, "/WWID/" in a line each. pathd needs none; other
- * programs read it, and who goes back to multipath-tools finds it as it was.
+ * Maintains multipath-tools' wwids file, which has one "/WWID/" per line. pathd does not need it,
+ * but other programs read it, and it stays valid for a return to multipath-tools.
  */
 #pragma once
 
@@ -11,8 +11,11 @@
 
 struct multipath_view;
 
-/** wwids_set - @known: it is to be in the list. @changed: was it different before? */
+/**
+ * wwids_set - add @wwid to the file if @known is true, otherwise remove it.
+ * @changed: set to whether this changed the list
+ */
 int wwids_set(const char *wwid, bool known, bool *changed, struct fault *fault);
 
-/** wwids_reset - the list has those of the present maps, and no others. */
+/** wwids_reset - replace the list with the WWIDs of the current maps. */
 int wwids_reset(const struct multipath_view *view, struct fault *fault);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Records in their files: where each lies, and how it gets there whole. */
+/* The file names of records, and saving and deleting the files. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,10 +15,10 @@
 
 #include "record-internal.h"
 
-#define FOLDER_MODE 0700 /* there are secrets below */
+#define FOLDER_MODE 0700 /* the records contain secrets */
 #define NODE_FOLDER "%s,%s,%s"
 
-/* A value that becomes a part of a path. */
+/* Returns the value of @key if it is usable as a path component, or NULL with @fault set. */
 static const char *name_of(const struct record *record, const char *key, struct fault *fault)
 {
 	const char *name = record_get(record, key);
@@ -77,7 +77,7 @@ static char *iface_path(const struct record *record, struct fault *fault)
 	return path;
 }
 
-/* Where the record belongs, below the folder; NULL: the fault says why. */
+/* Returns the record's path relative to the record directory, or NULL with @fault set. */
 static char *record_path(const struct record *record, struct fault *fault)
 {
 	switch (record->kind) {
@@ -91,7 +91,9 @@ static char *record_path(const struct record *record, struct fault *fault)
 	return node_path(record, fault);
 }
 
-/* The link that tells where a node was found; NULL: it has none. */
+/*
+ * Returns the path of the symlink that records how a node was discovered, or NULL if it has none.
+ */
 static char *link_path(const struct record *record)
 {
 	const char *type = record_get(record, "node.discovery_type");
@@ -112,7 +114,10 @@ static char *link_path(const struct record *record)
 	return path;
 }
 
-/* @replace: an older version's file, where newer ones have a folder: its text is written anew */
+/*
+ * Creates the parent directories of @path. Older open-iscsi versions stored a file where newer ones
+ * have a directory. With @replace, such a file is removed; the caller then writes the record again.
+ */
 static int make_folders(int folder, char *path, bool replace)
 {
 	for (char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
@@ -131,7 +136,7 @@ static int make_folders(int folder, char *path, bool replace)
 	return 0;
 }
 
-/* The file, and the folders above it that are empty then, but not those of the kinds. */
+/* Removes the file and any parents that become empty, except top-level ones such as nodes/. */
 static int remove_file(int folder, const char *path)
 {
 	cleanup(freep) char *name = strdup(path);
@@ -149,7 +154,9 @@ static int remove_file(int folder, const char *path)
 	return 0;
 }
 
-/* Begun beside the folders of records, so that nobody takes it for one. */
+/*
+ * The temporary file is outside the record subdirectories, so that it is not mistaken for a record.
+ */
 static int write_file(int folder, char *path, const char *text)
 {
 	const int code = make_folders(folder, path, true);
@@ -166,7 +173,9 @@ static int open_folder(const char *folder, struct fault *fault)
 	return fd < 0 ? fault_set(fault, -errno, "%s: %m", folder) : fd;
 }
 
-/* It is a help for iscsiadm's own searches only: a record without it is whole. */
+/*
+ * Errors are ignored: the link only helps iscsiadm's searches, and the record is valid without it.
+ */
 static void make_link(int at, const char *folder, const struct record *record)
 {
 	cleanup(freep) char *path = link_path(record);
@@ -217,7 +226,10 @@ int record_save(const char *folder, struct record *record, struct fault *fault)
 	return 0;
 }
 
-/* Those beside a source of targets. One of an older version is a file, and has no folder. */
+/*
+ * Removes the symlinks next to a discovery record. In the older layout, that record is a plain file
+ * without its own directory.
+ */
 static void remove_links(int at, const char *path)
 {
 	const char *name = strrchr(path, '/');

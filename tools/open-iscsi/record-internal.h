@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the parts of a record know of each other: its lines, and the keys there are. */
+/* Internals shared by the record source files: the lines of a record and the known keys. */
 #pragma once
 
 #include "record.h"
 
-/** A key in the order of open-iscsi, with the value it has where nothing was set. */
+/** A known key and its built-in default. Tables list the keys in the order that open-iscsi uses. */
 struct record_key {
 	const char *name;
 	const char *value;
 };
 
-/** record_keys - those of one kind. */
+/** record_keys - return the table of known keys for one kind of record. */
 const struct record_key *record_keys(enum record_kind kind, size_t *count);
 
 struct record_line {
 	char *key;
-	char *value; /* not empty */
+	char *value; /* never empty */
 };
 
 struct record {
 	enum record_kind kind;
-	struct record_line *lines; /* in the order of the file */
+	struct record_line *lines; /* in file order */
 	size_t count;
-	char *path; /* below the folder, as it was read or saved; NULL: not yet */
+	char *path; /* where it was read or saved, relative to the record directory; NULL if new */
 };

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The keys of open-iscsi. Source: `iscsiadm -o show`, version 2.1.8, with an empty iscsid.conf. */
+/*
+ * open-iscsi's keys and defaults. Source: `iscsiadm -o show`, version 2.1.8, with an empty
+ * iscsid.conf.
+ */
 #include "base/array.h"
 
 #include "record-internal.h"
 
-#define IFACE_FIRST 4 /* in node_keys: a node has those of its interface */
+#define IFACE_FIRST 4 /* index in node_keys, which includes the interface keys */
 #define IFACE_COUNT 55
 
 static const struct record_key node_keys[] = {

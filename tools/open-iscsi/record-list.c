@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* All records of a folder, in the layouts of every version of open-iscsi. */
+/* Reads all records in a directory, in the layouts of all open-iscsi versions. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,14 +15,17 @@
 
 #include "record-internal.h"
 
-#define FILE_MAX 65536 /* our limit: records have some 4,000 bytes */
+#define FILE_MAX 65536 /* our own limit; a record has about 4,000 bytes */
 
-/* What each kind is known by, where it lies, and how many folders its files may be below that. */
+/*
+ * For each kind of record: its subdirectory, how deeply its files can be nested there, and a key
+ * that it must have.
+ */
 static const struct place {
 	const char *folder;
 	unsigned int depth;
 	const char *must_have;
-	const char *only; /* NULL: every file is one, not only those of this name */
+	const char *only; /* required file name; NULL accepts any name */
 } places[] = {
 	[RECORD_NODE] = { "nodes", 2, "node.conn[0].address", NULL },
 	[RECORD_SENDTARGETS] = { "send_targets", 1, "discovery.sendtargets.address", "st_config" },
@@ -92,7 +95,7 @@ static int read_record(int at, const char *path, enum record_kind kind, struct r
 	struct fault fault = { 0 };
 	int code = read_text(at, path, &text);
 
-	if (code == -ENOENT) /* deleted since */
+	if (code == -ENOENT) /* deleted after the directory was scanned */
 		return 0;
 	if (code < 0)
 		fault_set(&fault, code, "%s", strerror(-code));
@@ -200,12 +203,15 @@ static bool has_entries(const char *root, const char *folder, const char *place)
 	}
 	count = scandir(path, &entries, is_shown, NULL);
 	if (count < 0)
-		return errno == EACCES; /* whoever reads it will say so */
+		return errno == EACCES; /* the later read will report the error */
 	free_entries(entries, count);
 	return count > 0;
 }
 
-/* Nodes count most: an update that moves them leaves folders, and examples of interfaces. */
+/*
+ * Node records take precedence, because a package upgrade that moves them leaves directories and
+ * example interface records behind.
+ */
 char *record_folder(const char *root)
 {
 	static const char *const folders[] = { "/etc/iscsi", "/var/lib/iscsi" };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A record as text: lines of `KEY = VALUE`, without quotes. */
+/* Parsing, editing and formatting of a record, which consists of unquoted `KEY = VALUE` lines. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -11,8 +11,8 @@
 
 #include "record-internal.h"
 
-#define VERSION "2.1.8" /* of open-iscsi, whose keys these are */
-#define EMPTY "<empty>" /* as it is shown, and as callers write it back */
+#define VERSION "2.1.8" /* the open-iscsi version that the keys come from */
+#define EMPTY "<empty>" /* printed for an empty value; callers also write it back */
 #define MASK "********"
 
 enum record_kind record_kind(const struct record *record)
@@ -38,7 +38,7 @@ void record_freep(struct record **record)
 	record_free(*record);
 }
 
-/* Its place in the order of open-iscsi; the number of keys for an unknown one. */
+/* Returns the index of the key in open-iscsi's order, or the number of keys if it is unknown. */
 static size_t key_place(enum record_kind kind, const char *name)
 {
 	size_t count;
@@ -88,7 +88,7 @@ static void remove_line(struct record *record, struct record_line *line)
 	record->count--;
 }
 
-/* Where a new line belongs: behind those of earlier keys, and unknown ones that follow these. */
+/* A new line goes after the lines of earlier keys, and after any unknown keys that follow those. */
 static size_t line_place(const struct record *record, const char *key)
 {
 	const size_t place = key_place(record->kind, key);
@@ -120,7 +120,7 @@ static int insert_line(struct record *record, size_t at, const char *key, char *
 	return 0;
 }
 
-/* A copy without blanks at the ends, and "" for what stands for nothing; NULL without memory. */
+/* Returns a trimmed copy, with "<empty>" converted to "", or NULL if out of memory. */
 static char *clean_value(const char *value)
 {
 	size_t length;
@@ -135,7 +135,10 @@ static char *clean_value(const char *value)
 	return strndup(value, length);
 }
 
-/* A text is read in its own order, which costs less than to look for each line's place. */
+/*
+ * With @append, a new line goes at the end. That keeps the order of a parsed file and is cheaper
+ * than finding each line's position.
+ */
 static int put_value(struct record *record, const char *key, const char *value, bool append)
 {
 	struct record_line *line = find_line(record, key);
@@ -186,7 +189,7 @@ struct record *record_new(enum record_kind kind)
 	return take(record);
 }
 
-/* One line of a file, which is changed; 0 also for one that says nothing. */
+/* Parses one line, modifying it in place. Returns 0 also for comments and other ignored lines. */
 static int take_line(struct record *record, char *line, bool known_only)
 {
 	char *value;

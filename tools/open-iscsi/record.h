@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Records as open-iscsi keeps them: targets with their credentials, sources of targets, and
- * interfaces, each a file of `KEY = VALUE` lines below one folder. Callers of iscsiadm read and
- * copy these files, and who goes back to open-iscsi finds everything in its place: so pathd's
- * front ends keep them as they are. Source: the files that iscsiadm 2.1.8 writes and reads.
+ * Reads and writes open-iscsi's records: nodes with their credentials, discovery portals and
+ * interfaces. Each record is a file of `KEY = VALUE` lines below one directory. pathd's front ends
+ * keep this format unchanged, because callers of iscsiadm read and copy these files, and so that an
+ * administrator can return to open-iscsi.
+ * Source: the files that iscsiadm 2.1.8 writes and reads.
  *
  *   nodes/TARGET/ADDRESS,PORT,TAG/IFACE      a node
- *   nodes/TARGET/ADDRESS,PORT                likewise, where its tag is not known
- *   send_targets/ADDRESS,PORT/st_config      a source of targets
+ *   nodes/TARGET/ADDRESS,PORT                a node whose portal group tag is unknown
+ *   send_targets/ADDRESS,PORT/st_config      a discovery portal
  *   send_targets/ADDRESS,PORT/TARGET,ADDRESS,PORT,TAG,IFACE
- *                                            a link to the node's folder: where it was found;
- *                                            below static/ for a node that was added by hand
+ *                                            a symlink to the directory of a discovered node;
+ *                                            below static/ for a manually added node
  *   ifaces/NAME                              an interface
  *
- * An IPv6 address has no brackets here. Nothing here prints a secret, but RECORD_CLEAR and
- * record_get() give them. All functions that take a folder may block.
+ * IPv6 addresses have no brackets in these names. No function here prints a secret, but
+ * record_get() and record_format() can return secrets in clear text. All functions that take a
+ * directory may block.
  */
 #pragma once
 
@@ -29,111 +31,129 @@ enum record_kind {
 	RECORD_IFACE,
 };
 
-/** How a record becomes text. */
+/** Output formats of record_format(). */
 enum record_view {
-	RECORD_FILE,   /* as the files have it: secrets in clear, without keys that are empty */
-	RECORD_MASKED, /* as `iscsiadm -o show`: all keys, `<empty>`, a secret is ******** */
-	RECORD_CLEAR,  /* likewise with -S: secrets in clear */
+	RECORD_FILE,   /* the file format: secrets in clear text, empty keys omitted */
+	RECORD_MASKED, /* like `iscsiadm -o show`: all keys, `<empty>`, secrets as ******** */
+	RECORD_CLEAR,  /* the same with -S: secrets in clear text */
 };
 
 struct record;
 
-/** record_new - with open-iscsi's built-in values; NULL without memory. */
+/** record_new - create a record with open-iscsi's defaults. Returns NULL if out of memory. */
 struct record *record_new(enum record_kind kind);
 void record_free(struct record *record);
 void record_freep(struct record **record); /* for cleanup() */
 
 /**
- * record_read_defaults - take the values of iscsid.conf, which count for new records only.
- * @path: /etc/iscsi/iscsid.conf; a file that is not there says nothing
+ * record_read_defaults - apply the settings in iscsid.conf, which are meant for new records only.
+ * @path: normally /etc/iscsi/iscsid.conf; a missing file is not an error
  *
- * Keys that this kind of record does not have are passed over, as those of iscsid itself.
+ * Ignores keys that this kind of record does not have, such as the settings of iscsid itself.
  */
 int record_read_defaults(struct record *record, const char *path, struct fault *fault);
 
 enum record_kind record_kind(const struct record *record);
 
-/** record_knows - whether records of this kind have the key; iscsiadm refuses others (status 7). */
+/** record_is_valid_key - whether @kind has this key. iscsiadm rejects other keys with status 7. */
 bool record_knows(enum record_kind kind, const char *key);
 
 /**
- * record_get - the value of @key, as "node.session.auth.username".
+ * record_get - return the value of @key, for example "node.session.auth.username".
  *
- * Returns the built-in value for a key that the record does not have; "" for an empty one, for
- * `<empty>`, and for an unknown key; never NULL. Valid until the record changes.
+ * Returns the built-in default if the record does not set the key. Returns "" for an empty value,
+ * for `<empty>` and for an unknown key; never NULL. The result is valid until the record changes.
  */
 const char *record_get(const struct record *record, const char *key);
 
 /**
- * record_set - in memory only, see record_save().
- * @value: "" empties it; blanks at its ends are lost, as the format has no quotes
+ * record_set - set a key in memory. Use record_save() to write the record.
+ * @value: "" clears the key. Leading and trailing whitespace is dropped, as the format has no
+ *   quoting.
  *
- * Returns 0, -EINVAL (unknown key, line break in the value), -ENOMEM. The text never has the value.
+ * Returns 0, -EINVAL (unknown key, or a line break in the value) or -ENOMEM. The text in @fault
+ * never contains the value.
  */
 int record_set(struct record *record, const char *key, const char *value, struct fault *fault);
 
 /**
- * record_parse - the text of one file.
+ * record_parse - parse the contents of one record file.
  *
- * Keys that we do not know are kept, and written again. Returns 0 and *out, or -EINVAL, -ENOMEM.
+ * Unknown keys are preserved and written back. Returns 0 and sets *out, or -EINVAL or -ENOMEM.
  */
 int record_parse(enum record_kind kind, const char *text, struct record **out, struct fault *fault);
 
-/** record_format - from `# BEGIN RECORD` to `# END RECORD`, each a line; NULL without memory. */
+/**
+ * record_format - format a record as lines from `# BEGIN RECORD` to `# END RECORD`.
+ *
+ * Returns a string that the caller frees, or NULL if out of memory.
+ */
 char *record_format(const struct record *record, enum record_view view);
 
-/** All records of one kind, by the names of their files. */
+/** All records of one kind, sorted by file name. */
 struct record_list {
 	struct record **records;
 	size_t count;
-	char **complaints; /* a sentence for each file that is no record; it names the file */
+	char **complaints; /* one error message, with the file name, per invalid file */
 	size_t complaint_count;
 };
 
 /**
- * record_list_read - all that the folder has; nothing there is no error.
- * @folder: see record_folder()
- * @out: given back by record_list_free(), also after an error
+ * record_list_read - read all records of one kind. A missing or empty directory is not an error.
+ * @dir: see record_directory()
+ * @out: release it with record_list_free(), even after an error
  */
 int record_list_read(const char *folder, enum record_kind kind, struct record_list *out,
 		     struct fault *fault);
-void record_list_free(struct record_list *list); /* for cleanup(), too */
+void record_list_free(struct record_list *list); /* also usable with cleanup() */
 
 /**
- * record_save - write the record's file, readable by root only; all of it or nothing.
+ * record_save - atomically write the record's file, readable only by root.
  *
- * Its place follows from its keys: node.name, node.conn[0].address and port, node.tpgt, and
- * iface.iscsi_ifacename; or discovery.sendtargets.address and port; or iface.iscsi_ifacename.
- * Where they have changed since it was read, or a node got its tag, the old file goes. A node
- * gets its link by node.discovery_type (`static`, `send_targets`), _address and _port.
+ * The file name is built from these keys:
+ * - node: node.name, node.conn[0].address and .port, node.tpgt and iface.iscsi_ifacename
+ * - discovery portal: discovery.sendtargets.address and .port
+ * - interface: iface.iscsi_ifacename
  *
- * Returns 0, -EINVAL (a name that is missing or cannot be that of a file), or the errno of a file.
+ * If the name has changed since the record was read, for example because a node's tag is now known,
+ * the old file is removed. For a node, a symlink is created according to node.discovery_type
+ * (`static` or `send_targets`), node.discovery_address and node.discovery_port.
+ *
+ * Returns 0, -EINVAL (a key is empty or not valid in a file name), or the errno of a file
+ * operation.
  */
 int record_save(const char *folder, struct record *record, struct fault *fault);
 
-/** record_succeed - a new @record stands for @before: that one's file goes when this one is saved. 0 or -ENOMEM */
+/**
+ * record_supersede - make the new @record replace @before, whose file is removed when @record is
+ * saved.
+ *
+ * Returns 0 or -ENOMEM.
+ */
 int record_succeed(struct record *record, const struct record *before);
 
 /**
- * record_delete - the file of a record, its link, and folders that are empty then.
+ * record_delete - remove a record's file, its symlink and any directories that become empty.
  *
- * With a source of targets its links go, but not the nodes that it found: those have its address
- * in node.discovery_address. Returns 0, -ENOENT, or the errno of a file.
+ * For a discovery portal, this removes its symlinks but not the nodes that it discovered, which
+ * have its address in node.discovery_address. Returns 0, -ENOENT, or the errno of a file operation.
  */
 int record_delete(const char *folder, const struct record *record, struct fault *fault);
 
 /**
- * record_lock - keep others of pathd's programs from writing, for read, set and save.
+ * record_lock - lock the records against other pathd programs for a read-modify-write sequence.
  *
- * Returns a descriptor whose close() ends it, or a negative errno. Makes the folder.
+ * Creates the directory if necessary. Returns a file descriptor, whose close() releases the lock,
+ * or a negative errno.
  */
 int record_lock(const char *folder, struct fault *fault);
 
 /**
- * record_folder - where open-iscsi has its records: /etc/iscsi, as in Debian, or /var/lib/iscsi.
- * @root: "" for this machine
+ * record_directory - find open-iscsi's record directory: /etc/iscsi (Debian) or /var/lib/iscsi.
+ * @root: path prefix; "" for this host
  *
- * The first that has nodes counts, else other records, else /var/lib/iscsi unless that is empty.
- * Returns text that the caller frees; NULL without memory.
+ * Picks the first directory that has node records, or else the first that has other records. If
+ * neither has records, picks /var/lib/iscsi unless it is empty or missing. Returns a string that
+ * the caller frees, or NULL if out of memory.
  */
 char *record_folder(const char *root);

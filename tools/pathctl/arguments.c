@@ -49,7 +49,7 @@ static enum status refuse(const struct noun *noun, const struct verb *verb, FILE
 	return STATUS_USAGE;
 }
 
-/* Of the two options that have a short name, too; NULL: @text is a word. */
+/* Returns the long name of -h or -o, the only short options, or NULL for any other argument. */
 static const char *long_name(const char *text)
 {
 	if (strcmp(text, "-h") == 0)
@@ -57,7 +57,7 @@ static const char *long_name(const char *text)
 	return strcmp(text, "-o") == 0 ? "output" : NULL;
 }
 
-/* --name, --name=value or --name value. */
+/* Parses --name, --name=value or --name value. */
 static enum status read_option(const struct noun *noun, const struct verb *verb,
 			       const char *const *given, size_t count, size_t *at,
 			       struct arguments *out, FILE *errors)

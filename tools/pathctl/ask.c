@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Calls and their errors, as the user reads them. */
+/* Calls to the daemon, and printing of their results and errors. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 
 #define INTERFACE "org.pathd."
 #define SERVICE "org.varlink.service."
-#define ALIVE_WITHIN_S 3u /* our limit: for an answer that needs no target and no disk */
+#define ALIVE_WITHIN_S 3u /* our own limit for a reply that involves no target or disk */
 
 static void say(struct context *context, const char *hint, const char *format, va_list arguments)
 {
@@ -70,13 +70,13 @@ static enum status connect_once(struct context *context)
 	return complain_about_connection(context, &fault);
 }
 
-/* A refused parameter: name it, and what would be allowed. */
+/* Reports an invalid parameter by name, with the allowed values. */
 static enum status complain_about_parameter(struct context *context, struct json_object *parameters)
 {
 	const char *reason = text_of(parameters, "reason");
 	const char *allowed = text_of(parameters, "allowed");
 	const char *parameter = text_of(parameters, "parameter");
-	const char *point = strchr(parameter, '.'); /* options.secret */
+	const char *point = strchr(parameter, '.'); /* as in "options.secret" */
 	char hint[300];
 
 	snprintf(hint, sizeof(hint), "allowed: %s", allowed);
@@ -104,7 +104,7 @@ enum status complain_about_error(struct context *context, const char *error,
 	return complain(context, hint, "%s", reason);
 }
 
-/* Of errors that programs want to tell apart. */
+/* Returns the errno for a Varlink error, so that scripts can get a specific exit status. */
 static int errno_of(const char *error, struct json_object *parameters)
 {
 	if (strcmp(error, INTERFACE "NotSupported") == 0)
@@ -129,7 +129,11 @@ static bool answers_others(const struct context *context)
 	return answers;
 }
 
-/* A login to a thousand units takes its time: that is no daemon that hangs, and no login that failed. */
+/*
+ * Reports a failure to receive the reply. A login to a thousand LUNs can outlast the timeout
+ * although the daemon is healthy and the login has not failed, so check whether the daemon responds
+ * on another connection.
+ */
 static enum status complain_about_silence(struct context *context, const struct fault *fault)
 {
 	if (fault->code != -ETIMEDOUT || !answers_others(context))
@@ -139,7 +143,7 @@ static enum status complain_about_silence(struct context *context, const struct 
 			"pathd is still at it after %u seconds, and may yet do it", context->timeout_s);
 }
 
-/* One answer; *parameters is put by the caller. */
+/* Receives one reply. The caller releases *parameters. */
 static enum status receive(struct context *context, int timeout_ms, struct json_object **parameters,
 			   bool *continues)
 {
@@ -253,7 +257,7 @@ static void report_fault(struct context *context, struct json_object *fault, con
 	const char *new_hint = text_of(fault, "hint");
 	const bool repeated = *hint && strcmp(*hint, new_hint) == 0;
 
-	/* The same hint for each of eight portals would hide what matters. */
+	/* Repeating the same hint for each of eight portals would bury the errors. */
 	if (strstr(reason, what))
 		complain(context, repeated ? NULL : new_hint, "%s", reason);
 	else
@@ -290,7 +294,10 @@ enum status report_results(struct context *context, struct json_object *answer, 
 		report_fault(context, member_of(result, "fault"), &hint);
 		status = STATUS_FAILED;
 	}
-	/* It repeats the first failure of a part. */
+	/*
+	 * The overall error repeats the first per-object failure, so print it only if there was
+	 * none.
+	 */
 	if (whole && status == STATUS_DONE) {
 		report_fault(context, whole, &hint);
 		status = STATUS_FAILED;

@@ -8,7 +8,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* It asks the same daemon with this very program, also where another one is installed. */
+/*
+ * The environment makes the script use this executable and the same daemon socket, even if another
+ * pathctl is installed.
+ */
 static void run_script(const struct context *context, const char *way)
 {
 	char program[PATH_MAX] = "";

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Services that end and start when the disks change hands. */
+/* Stopping and starting services when migrating between pathd and open-iscsi/multipath-tools. */
 #pragma once
 
 #include "context.h"
 
 /**
- * changeover_run - what tools/changeover/pathd-changeover does for @way, "import" or "leave". It tells the
- * user itself; takes as long as services take.
+ * changeover_run - run the migration script tools/changeover/pathd-changeover.
+ * @direction: "import" (to pathd) or "leave" (back to open-iscsi and multipath-tools)
+ *
+ * The script prints its own progress and errors. Blocks until the services have stopped and
+ * started.
  */
 enum status changeover_run(struct context *context, const char *way);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What pathctl can do, as tables: nouns with verbs with options. The dispatcher, the help, the
- * completion and the test of the man page all read them. A new verb is a row in its noun's file.
+ * The pathctl command line, described by tables. A command has the form `pathctl NOUN [VERB]`:
+ * struct noun is a group of subcommands, and struct verb is one subcommand with its options. The
+ * dispatcher, the help, shell completion and the man page test all read these tables. To add a
+ * subcommand, add an entry to the table in its noun's file.
  */
 #pragma once
 
@@ -18,32 +20,38 @@ enum status {
 	STATUS_USAGE = 2,
 	STATUS_NO_DAEMON = 3,
 
-	/* Of the verbs of pr, where no daemon is UNKNOWN: it must not be taken for fenced or done. */
-	STATUS_FENCED = 3,      /* this node is */
-	STATUS_LOST = 4,        /* a race to fence, or our keys */
-	STATUS_UNKNOWN = 5,     /* cannot be told now */
-	STATUS_FOREIGN = 6,     /* another cluster's unit, or another node has our id */
+	/*
+	 * Statuses of `pathctl pr`. It exits with STATUS_UNKNOWN instead of STATUS_NO_DAEMON, so
+	 * that a missing daemon is never mistaken for "fenced" or for success.
+	 */
+	STATUS_FENCED = 3,      /* this node is fenced */
+	STATUS_LOST = 4,        /* lost a fencing race, or this node's keys are gone */
+	STATUS_UNKNOWN = 5,     /* the state cannot be determined now */
+	STATUS_FOREIGN = 6,     /* LUN of another cluster, or duplicate node ID */
 	STATUS_UNSUPPORTED = 7,
 	STATUS_CONFLICT = 8,
 
-	/* Of status --check, less STATUS_CHECK_OK; all that is none of these is 3, unknown. */
+	/*
+	 * Results of `status --check`. The process exits with the value minus STATUS_CHECK_OK. Any
+	 * other result becomes exit status 3 (unknown).
+	 */
 	STATUS_CHECK_OK = 100,
 	STATUS_CHECK_DEGRADED = 101,
 	STATUS_CHECK_FAILED = 102,
 };
 
-#define OPTIONS_MAX 64 /* given on one command line */
+#define OPTIONS_MAX 64 /* per command line */
 
-/** An option of a verb. */
+/** An option of a subcommand. */
 struct option_spec {
-	const char *name;  /* without the dashes; NULL ends a list */
-	const char *value; /* what is written after it: FILE; NULL: a flag */
+	const char *name;  /* without the dashes; NULL terminates the list */
+	const char *value; /* placeholder in the help, such as FILE; NULL for a flag */
 	const char *help;
-	bool many; /* may be given several times */
+	bool many; /* may be repeated */
 };
 
 struct arguments {
-	const struct verb *verb; /* that they were given to */
+	const struct verb *verb; /* the subcommand being run */
 	const char *const *words;
 	size_t word_count;
 	struct {
@@ -54,23 +62,23 @@ struct arguments {
 };
 
 struct verb {
-	const char *name;  /* "": the noun is the verb */
-	const char *words; /* "TARGET [PORTAL]" or "" */
-	size_t least;      /* words */
+	const char *name;  /* "" if the noun has no subcommands */
+	const char *words; /* positional arguments for the help: "TARGET [PORTAL]" or "" */
+	size_t least;      /* minimum and maximum number of positional arguments */
 	size_t most;
 	const char *summary;               /* one line, no full stop */
 	const char *details;               /* paragraphs for --help, or NULL */
-	const struct option_spec *options; /* NULL: none */
+	const struct option_spec *options; /* may be NULL */
 	enum status (*run)(struct context *context, const struct arguments *arguments);
 };
 
 struct noun {
 	const char *name;
 	const char *summary;
-	const struct verb *verbs; /* the one without a run function ends them */
+	const struct verb *verbs; /* terminated by an entry with a NULL ->run */
 };
 
-/** All nouns in the order of the help; NULL-terminated. */
+/** All nouns, in the order in which the help lists them; NULL-terminated. */
 extern const struct noun *const nouns[];
 
 extern const struct noun noun_status;
@@ -105,29 +113,35 @@ extern const struct noun noun_import;
 extern const struct noun noun_leave;
 extern const struct noun noun_support;
 
-/** Options that every verb takes. */
+/** Options that every subcommand accepts. */
 extern const struct option_spec global_options[];
 
 const struct noun *noun_find(const char *name);
 
-/** verb_find - @name may be NULL: the noun that is its own verb; else NULL. */
+/**
+ * verb_find - look up the subcommand @name of @noun.
+ * @name: NULL selects the unnamed entry of a noun that has no subcommands
+ *
+ * Returns NULL if there is no match.
+ */
 const struct verb *verb_find(const struct noun *noun, const char *name);
 
-/* ---- the words and options given ---- */
+/* ---- parsed arguments ---- */
 
-/** arguments_word - the @index'th, or NULL. */
+/** arguments_word - return positional argument @index, or NULL if there are fewer. */
 const char *arguments_word(const struct arguments *arguments, size_t index);
 
-/** arguments_value - of an option; NULL when it was not given. */
+/** arguments_value - return the value of @option, or NULL if it was not given. */
 const char *arguments_value(const struct arguments *arguments, const char *option);
 
 bool arguments_flag(const struct arguments *arguments, const char *option);
 
 /**
- * arguments_parse - words and options after the verb; options may stand anywhere, `--` ends them.
- * @words: room for @count pointers
+ * arguments_parse - parse the positional arguments and options that follow the subcommand.
+ * @words: space for @count pointers
  *
- * Returns STATUS_DONE, or STATUS_USAGE after it said why on @errors.
+ * Options may appear anywhere before `--`. Returns STATUS_DONE, or STATUS_USAGE after printing the
+ * reason to @errors.
  */
 enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 			    const char *const *given, size_t count, const char **words,
@@ -139,8 +153,8 @@ void help_all(FILE *out);
 void help_noun(FILE *out, const struct noun *noun);
 void help_verb(FILE *out, const struct noun *noun, const struct verb *verb);
 
-/** help_list - one line per verb with its options, for the completion. */
+/** help_list - print one line per subcommand with its options, for shell completion. */
 void help_list(FILE *out);
 
-/** pathctl_main - the whole command, for main() and the tests. */
+/** pathctl_main - run pathctl and return its exit status. Called by main() and by the tests. */
 int pathctl_main(int argc, const char *const *argv, FILE *out, FILE *errors);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What every verb works with: the daemon to ask, and where to write. */
+/* State and helpers shared by all subcommands: calls to the daemon, output and error messages. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,13 +12,13 @@ struct client;
 struct fault;
 struct json_object;
 
-/** Where and how output goes. */
+/** The output stream and its formatting options. */
 struct screen {
 	FILE *out;
 	bool utf8;
 	bool colour;
-	unsigned int width;  /* of the terminal; 0: it is none */
-	const char *columns; /* of a table, as --output names them; NULL: the usual ones */
+	unsigned int width;  /* terminal width; 0 if the output is not a terminal */
+	const char *columns; /* value of --output; NULL for the default columns */
 	uint64_t now_us;     /* CLOCK_REALTIME */
 };
 
@@ -29,22 +29,22 @@ struct context {
 	const char *socket_path;
 	unsigned int timeout_s;
 	struct client *client; /* NULL until the first call */
-	int error; /* of the last call that failed: an errno, positive; 0: none that stands for one thing */
+	int error; /* positive errno of the last failed call; 0 if no specific errno applies */
 };
 
 /**
- * ask - call a method of org.pathd and wait for its answer.
- * @parameters: consumed; NULL: none
- * @answer: put by the caller
+ * ask - call a Varlink method of org.pathd and wait for the reply.
+ * @parameters: consumed; may be NULL
+ * @reply: the parameters of the reply; the caller releases them with json_object_put()
  *
- * Returns STATUS_DONE, else after it told the user why.
+ * Returns STATUS_DONE, or another status after printing the error.
  */
 enum status ask(struct context *context, const char *method, struct json_object *parameters,
 		struct json_object **answer);
 
 /**
- * follow - call a method that answers many times.
- * @on_answer: returns false to end it
+ * follow - call a method that sends a stream of replies, and wait for them without a timeout.
+ * @on_answer: called for each reply; returns false to stop
  */
 enum status follow(struct context *context, const char *method, struct json_object *parameters,
 		   bool (*on_answer)(struct context *context, struct json_object *answer,
@@ -52,41 +52,41 @@ enum status follow(struct context *context, const char *method, struct json_obje
 		   void *owner);
 
 /**
- * show - the usual end of a verb: ask, then print the answer as JSON or by @print (NULL: nothing).
+ * show - call a method with ask() and print the reply. Most subcommands end with this.
+ * @print: formats the reply unless --json was given; NULL selects print_unchanged()
  */
 enum status show(struct context *context, const char *method, struct json_object *parameters,
 		 void (*print)(const struct screen *screen, struct json_object *answer));
 
 /**
- * show_results - as show(), for an answer with a Result per object in @list: prints what came of
- * each, reports each failure, and fails when one failed.
- * @empty: what to say when there is none; NULL: nothing
+ * show_results - like show(), for a reply whose member @list has one Result per object.
+ * @empty: message to print if the list is empty; may be NULL
+ *
+ * Prints the outcome for each object and reports each failure. Fails if any object failed.
  */
 enum status show_results(struct context *context, const char *method,
 			 struct json_object *parameters, const char *list, const char *empty);
 
-/**
- * report_results - the second half of show_results(), for who wants to look at @answer, too.
- */
+/** report_results - print a reply as show_results() does, for callers that also need @reply. */
 enum status report_results(struct context *context, struct json_object *answer, const char *list,
 			   const char *empty);
 
-/** print_json - pretty, with a newline. */
+/** print_json - pretty-print @object, followed by a newline. */
 void print_json(FILE *out, struct json_object *object);
-/** Who repeats a command wants to know that: a line, where @answer says so. */
+/** print_unchanged - print "nothing changed: …" if @reply says that the command had no effect. */
 void print_unchanged(const struct screen *screen, struct json_object *answer);
 
-/** complain - "pathctl: …" and, unless NULL, "hint: …"; returns STATUS_FAILED. */
+/** complain - print "pathctl: …" and, unless @hint is NULL, "hint: …". Returns STATUS_FAILED. */
 enum status complain(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/** complain_about_connection - as ask() does when there is no answer; returns the exit status. */
+/** report_connection_error - print a connection error as ask() does; returns the exit status. */
 enum status complain_about_connection(struct context *context, const struct fault *fault);
 
-/** complain_about_error - as ask() does when the answer is @error; returns STATUS_FAILED. */
+/** report_daemon_error - print the Varlink @error as ask() does; returns STATUS_FAILED. */
 enum status complain_about_error(struct context *context, const char *error,
 				 struct json_object *parameters);
 
-/** misuse - as complain(), returns STATUS_USAGE. */
+/** usage_error - like complain(), but returns STATUS_USAGE. */
 enum status misuse(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The daemon: does it answer, is it of our version, what does it complain of itself. */
+/*
+ * Checks of the daemon: whether it responds, its version, the problems that it reports, and portal
+ * redundancy.
+ */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -8,7 +11,7 @@
 #include "doctor.h"
 #include "json.h"
 
-#define SINGLE_MAX 32 /* portals: more do not fit into a finding */
+#define SINGLE_MAX 32 /* more portals do not fit into one finding */
 
 static void look_at_configuration(struct doctor *doctor)
 {
@@ -65,7 +68,7 @@ static bool same(struct json_object *a, struct json_object *b, const char *membe
 	return strcmp(text_of(a, member), text_of(b, member)) == 0;
 }
 
-/* Over another portal in the same portal group of the same target? */
+/* Whether session @index uses another portal in the same target portal group as @session. */
 static bool is_sister(const struct doctor *doctor, struct json_object *session, size_t index)
 {
 	struct json_object *other = element_of(doctor->sessions, "sessions", index);
@@ -74,7 +77,10 @@ static bool is_sister(const struct doctor *doctor, struct json_object *session, 
 	       number_of(other, "tag") == number_of(session, "tag");
 }
 
-/* Sisters log in together: the nearest come first, as there may be thousands. */
+/*
+ * There may be thousands of sessions. Those of one portal group log in together, so search outwards
+ * from @index.
+ */
 static bool has_sister(const struct doctor *doctor, struct json_object *session, size_t index)
 {
 	const size_t count = length_of(doctor->sessions, "sessions");
@@ -86,7 +92,7 @@ static bool has_sister(const struct doctor *doctor, struct json_object *session,
 	return false;
 }
 
-/* Another target or interface may have the same portal: it is named once. */
+/* Sessions to other targets or from other interfaces may share a portal. List it only once. */
 static bool was_named(struct json_object *const *named, size_t count, struct json_object *session)
 {
 	for (size_t i = 0; i < count; i++)
@@ -95,7 +101,10 @@ static bool was_named(struct json_object *const *named, size_t count, struct jso
 	return false;
 }
 
-/* Who may not be there when it is needed. See reinstate-timeout in pathd.conf(5). */
+/*
+ * Reports portal groups with a single portal. If that portal is down, no other one can confirm that
+ * unacknowledged writes have finished. See reinstate-timeout in pathd.conf(5).
+ */
 static void look_at_portal_groups(struct doctor *doctor)
 {
 	const size_t count = length_of(doctor->sessions, "sessions");
@@ -103,7 +112,7 @@ static void look_at_portal_groups(struct doctor *doctor)
 	char portals[300] = "";
 	size_t single = 0;
 
-	/* With one path only a lost write waits for that one anyway. */
+	/* With only one session, an unacknowledged write has to wait for that session anyway. */
 	for (size_t i = 0; count > 1 && i < count && single < SINGLE_MAX; i++) {
 		struct json_object *session = element_of(doctor->sessions, "sessions", i);
 
@@ -122,7 +131,10 @@ static void look_at_portal_groups(struct doctor *doctor)
 		      portals);
 }
 
-/* Many targets tell of the portal only that was asked: then nobody notices before it fails. */
+/*
+ * Reports if all sessions use the same portal. Many targets list only the portal on which the
+ * discovery ran, so the lack of redundancy would go unnoticed until that portal fails.
+ */
 static void look_at_ways(struct doctor *doctor)
 {
 	struct json_object *first = element_of(doctor->sessions, "sessions", 0);

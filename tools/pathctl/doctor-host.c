@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The host: limits and rights of the daemon, its folders, who may use it, the clock. */
+/*
+ * Checks of the host: the daemon's resource limits, capabilities and directories, the group that
+ * may use pathctl, and the clock.
+ */
 #include <grp.h>
 #include <limits.h>
 #include <linux/capability.h>
@@ -16,11 +19,13 @@
 #include "doctor.h"
 #include "json.h"
 
-#define DESCRIPTORS_LEAST 16384 /* two for each session, and the clients */
+#define DESCRIPTORS_LEAST 16384 /* two per session, plus the clients */
 #define STATE_BYTES_LEAST (16 * 1024 * 1024)
 #define CLOCK_SLACK_S 86400
 
-/* A line of a file below /proc/PID that begins so; false: none. */
+/*
+ * Reads the first line that starts with @prefix from the daemon's /proc/PID/@name, if there is one.
+ */
 static bool read_process(const struct doctor *doctor, const char *name, const char *head, char *out,
 			 size_t size)
 {
@@ -47,7 +52,10 @@ static void look_at_limits(struct doctor *doctor)
 	char hard[32];
 	char oom[200];
 
-	/* Limit, soft, hard, unit: the daemon raises the soft one by itself. */
+	/*
+	 * The columns are name, soft limit, hard limit and unit. The daemon raises the soft limit
+	 * itself.
+	 */
 	if (read_process(doctor, "limits", head, line, sizeof(line)) &&
 	    sscanf(line + strlen(head), "%*s %31s", hard) == 1) {
 		if (strcmp(hard, "unlimited") != 0 && atoll(hard) < DESCRIPTORS_LEAST)
@@ -111,7 +119,7 @@ static void look_at_group(struct doctor *doctor)
 		      "there is no group %s: only root can use pathctl", name);
 }
 
-/* Whoever can write here decides what runs with root's rights. */
+/* Write access to this file or directory gives control over what runs as root. */
 static void look_at_writers(struct doctor *doctor, const char *path, void *owner)
 {
 	char full[PATH_MAX];
@@ -126,7 +134,7 @@ static void look_at_writers(struct doctor *doctor, const char *path, void *owner
 	      file.st_mode & 07777);
 }
 
-/* What only root may read: keys and sealed secrets. */
+/* The state files hold keys and encrypted secrets, so only root may read them. */
 static void look_at_readers(struct doctor *doctor, const char *path, void *owner)
 {
 	char full[PATH_MAX];
@@ -155,7 +163,7 @@ static void look_at_rights(struct doctor *doctor)
 	machine_each(doctor, state_files, look_at_readers, NULL);
 }
 
-/* The block device that a folder lies on; false: none, or not known. */
+/* Gets MAJOR:MINOR of the file system that contains @dir. Returns false if it is unknown. */
 static bool device_below(const struct doctor *doctor, const char *folder, char out[32])
 {
 	FILE *file = machine_open(doctor, "/proc/self/mountinfo");
@@ -181,7 +189,7 @@ static bool device_below(const struct doctor *doctor, const char *folder, char o
 	return longest > 0 || (file && *out);
 }
 
-/* A daemon that must write to its own map to bring that map back waits for itself. */
+/* The daemon would deadlock if it had to write to one of its maps in order to recover that map. */
 static void look_at_state_device(struct doctor *doctor)
 {
 	const char *folder = doctor->settings.state_dir;
@@ -218,7 +226,7 @@ static void look_at_folders(struct doctor *doctor)
 		      "its file system is full: nothing that commands create can be kept");
 }
 
-/* Records from the future: the clock went back, or was wrong before. */
+/* A state database dated in the future means that the clock was set back or was wrong earlier. */
 static void look_at_clock(struct doctor *doctor)
 {
 	const time_t now = (time_t)(doctor->context->screen.now_us / 1000000);

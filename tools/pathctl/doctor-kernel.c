@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What this kernel offers, and which plane that makes. */
+/* Checks of the kernel's features, and of the data plane that results from them. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
@@ -19,15 +19,15 @@
 #define NETLINK_ISCSI 8
 #endif
 
-/* device-mapper that tells of events by poll() and with their numbers. */
+/* The first device-mapper version that reports events through poll() and with event numbers. */
 #define DM_MAJOR_LEAST 4
 #define DM_MINOR_LEAST 37
 
 struct feature {
 	const char *what;
-	const char *evidence; /* is there while the kernel has it */
-	const char *module;   /* where it comes from, with underscores */
-	bool needed;          /* for the kernel plane at all */
+	const char *evidence; /* exists while the feature is loaded */
+	const char *module;   /* module name, with underscores */
+	bool needed;          /* the kernel data plane cannot run without it */
 	const char *use;      /* what does not work without it */
 };
 
@@ -50,7 +50,7 @@ static const struct feature features[] = {
 	  "the policy least-blocks does not work" },
 };
 
-/* Is it in a list of modules: "kernel/drivers/md/dm-multipath.ko.xz: …"? */
+/* Whether @module is in a file with lines such as "kernel/drivers/md/dm-multipath.ko.xz: …". */
 static bool list_has(const struct doctor *doctor, const char *list, const char *module)
 {
 	FILE *file = machine_open(doctor, list);
@@ -89,7 +89,7 @@ static bool can_be_loaded(const struct doctor *doctor, const char *module)
 	return list_has(doctor, path, module);
 }
 
-/* What the kernel plane lacks; NULL: nothing. */
+/* Returns the first missing feature that the kernel data plane requires, or NULL. */
 static const char *lacking(const struct doctor *doctor)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
@@ -150,15 +150,15 @@ static void look_at_features(struct doctor *doctor)
 	}
 }
 
-/* Only the first network namespace hears the transport. */
+/* The iSCSI transport listens on netlink only in the initial network namespace. */
 static void look_at_netlink(struct doctor *doctor)
 {
 	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
-	/* Too short to be a command: dropped where there is somebody who reads it. */
+	/* This message is too short to be a command, so the kernel discards it if it listens. */
 	struct nlmsghdr nothing = { .nlmsg_len = sizeof(nothing) };
 	cleanup(closep) int fd = -1;
 
-	/* Opening the socket of a transport that is not there would load it. */
+	/* Opening the socket would load the transport's module if it is not loaded yet. */
 	if (!live(doctor) || !machine_has(doctor, "/sys/class/iscsi_transport"))
 		return;
 	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ISCSI);
@@ -180,7 +180,7 @@ static void look_at_mapper(struct doctor *doctor)
 	if (!live(doctor) || !machine_has(doctor, "/dev/mapper/control"))
 		return;
 	fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
-	if (fd < 0 && errno == ENODEV) /* a node without a driver, which has a line of its own */
+	if (fd < 0 && errno == ENODEV) /* node without a driver; check_features() reports this */
 		return;
 	if (fd < 0 || ioctl(fd, DM_VERSION, &request) < 0)
 		found(doctor, LEVEL_NOTE, "device-mapper", "ask as root",
@@ -196,7 +196,7 @@ static void look_at_mapper(struct doctor *doctor)
 		      request.version[0], request.version[1], request.version[2]);
 }
 
-/* The exact path that failed comes by uevent, if the kernel was built to tell. */
+/* A uevent identifies the failed path only if the kernel was built with CONFIG_DM_UEVENT. */
 static void look_at_uevents(struct doctor *doctor)
 {
 	char release[128] = "";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The machine as files below a root folder. */
+/* File access for the checks, relative to doctor->root. live() is true if no other root is set. */
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
@@ -130,7 +130,9 @@ bool session_is_ours(const struct doctor *doctor, const char *session)
 {
 	char mark[64];
 
-	/* pathd keeps what it must know after a restart in the interface's name. */
+	/*
+	 * pathd stores the data that it needs after a restart in the session's ifacename attribute.
+	 */
 	return machine_read(doctor, mark, sizeof(mark), "%s/ifacename", session) &&
 	       strncmp(mark, "pathd:", 6) == 0;
 }

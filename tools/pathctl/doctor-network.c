@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The network: what fails together, and interfaces that take each other's packets. */
+/*
+ * Checks of the network: paths that share one NIC, and interfaces in the same subnet that receive
+ * each other's packets.
+ */
 #include <json-c/json.h>
 #include <net/if.h>
 #include <string.h>
@@ -9,16 +12,16 @@
 #include "json.h"
 
 #define DEPTH_MAX 4 /* a VLAN on a bridge on a VLAN of a bond */
-#define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY of linux/route.h */
+#define ROUTE_GATEWAY 0x2 /* RTF_GATEWAY in linux/route.h */
 
-/* ---- which cards are below an interface ---- */
+/* ---- the NICs underneath an interface ---- */
 
 struct lower {
 	char name[IF_NAMESIZE];
 	size_t count;
 };
 
-/* What virtual machines have on a bridge leads nowhere. */
+/* Skips bridge ports of virtual machines, which are not backed by a NIC. */
 static void look_at_lower(struct doctor *doctor, const char *path, void *owner)
 {
 	const char *name = last_name(path) + strlen("lower_");
@@ -33,7 +36,10 @@ static void look_at_lower(struct doctor *doctor, const char *path, void *owner)
 	snprintf(lower->name, sizeof(lower->name), "%s", name);
 }
 
-/* A VLAN fails with its card, a bond only with all of its own. False: there are several. */
+/*
+ * Finds the single NIC that @interface depends on. A VLAN fails with its NIC, but a bond fails only
+ * if all of its NICs do. Returns false if there are several.
+ */
 static bool find_card(struct doctor *doctor, const char *interface, char card[IF_NAMESIZE])
 {
 	struct lower lower = { .count = 1 };
@@ -51,9 +57,12 @@ static bool find_card(struct doctor *doctor, const char *interface, char card[IF
 	return lower.count == 0;
 }
 
-/* ---- maps with one card ---- */
+/* ---- maps that depend on one NIC ---- */
 
-/* Paths of a map follow each other. Returns how many there are; @card is "" unless it is that of all. */
+/*
+ * Scans the paths of one map, which are adjacent in the list, starting at @first. Returns their
+ * number. Sets @nic to the NIC that all of them use, or to "" if there is no common one.
+ */
 static size_t look_at_map(struct doctor *doctor, size_t first, char card[IF_NAMESIZE])
 {
 	const char *map = text_of(element_of(doctor->paths, "paths", first), "map");
@@ -124,7 +133,7 @@ static bool read_link(FILE *routes, struct link *link)
 	return false;
 }
 
-/* Another interface in a subnet of this one. */
+/* Finds another interface that is in one of the subnets of @interface. */
 static bool find_neighbour(const struct doctor *doctor, const char *interface, char other[IF_NAMESIZE])
 {
 	FILE *own = machine_open(doctor, "/proc/net/route");
@@ -149,7 +158,7 @@ static bool find_neighbour(const struct doctor *doctor, const char *interface, c
 	return there;
 }
 
-/* The kernel takes the greater of both. */
+/* The kernel applies the larger of the "all" value and the per-interface value. */
 static int64_t read_switch(const struct doctor *doctor, const char *interface, const char *name)
 {
 	const int64_t all = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/all/%s", name);
@@ -181,7 +190,7 @@ static void look_at_interface(struct doctor *doctor, const char *interface)
 	      other);
 }
 
-/* Only sessions that are bound to an interface mind. */
+/* These settings only affect sessions that are bound to an interface. */
 static void look_at_subnets(struct doctor *doctor)
 {
 	const size_t count = length_of(doctor->sessions, "sessions");

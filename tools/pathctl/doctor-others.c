@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Others who manage disks on this machine: now, at the next start, and what they left. */
+/*
+ * Checks for iscsid and multipathd: whether they run now or will start at the next boot, and which
+ * sessions and maps they have left behind.
+ */
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -59,7 +62,7 @@ static void look_at_multipathd(struct doctor *doctor)
 		      "pathd's disks alone");
 }
 
-/* iscsid, when it is started, logs in anew what has a creator. */
+/* When iscsid starts, it logs in again on every session whose sysfs creator is not -1. */
 static void add_endangered(struct doctor *doctor, const char *path, void *owner)
 {
 	if (session_is_ours(doctor, path) && machine_number(doctor, -1, "%s/creator", path) != -1)
@@ -102,7 +105,7 @@ static void look_at_link(struct doctor *doctor, const char *path, void *owner)
 	char target[64];
 	ssize_t length;
 
-	/* A mask is a link of the unit's own name to nowhere. */
+	/* systemd masks a unit with a symlink to /dev/null under the unit's name. */
 	if (!machine_path(doctor, masked, sizeof(masked), "/etc/systemd/system/%s", last_name(path)))
 		return;
 	length = readlink(masked, target, sizeof(target) - 1);

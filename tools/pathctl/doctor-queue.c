@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* I/O without a path: who ends the waiting, who watches those who wait, what lost writes may do. */
+/*
+ * Checks of I/O while a map has no path: which timer stops the queueing, whether the hung task
+ * detector would panic first, and whether data digests guard against writes that were in flight
+ * when a path failed.
+ */
 #include <libdevmapper.h>
 #include <limits.h>
 #include <string.h>
@@ -13,7 +17,10 @@ static void say_nothing(int level, const char *file, int line, int dm_errno, con
 {
 }
 
-/* The parameters of a map's table. Below another root: `dmsetup table` in a file of that name. */
+/*
+ * Reads the device-mapper table of a map. With --root, reads the output of `dmsetup table` from the
+ * file /dmsetup-table instead.
+ */
 static bool read_table(const struct doctor *doctor, const char *name, char *out, size_t size)
 {
 	struct dm_task *task;
@@ -46,7 +53,7 @@ static bool read_table(const struct doctor *doctor, const char *name, char *out,
 	return type != NULL;
 }
 
-/* Does the daemon know a map of this name? */
+/* Returns the daemon's map of this name, or NULL. */
 static struct json_object *daemon_map(const struct doctor *doctor, const char *name)
 {
 	for (size_t i = 0; i < length_of(doctor->maps, "maps"); i++) {
@@ -103,7 +110,7 @@ static void look_at_for_ever(struct doctor *doctor)
 	}
 }
 
-/* The kernel's own timer: for all multipath maps, off by default. */
+/* dm-multipath has its own queueing timeout. It applies to all maps and is off by default. */
 static void look_at_kernel_timer(struct doctor *doctor)
 {
 	static const char file[] = "/sys/module/dm_multipath/parameters/"

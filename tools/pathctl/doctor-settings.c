@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The few options of pathd.conf that checks compare with what they find. The daemon checks the files;
- * here what does not read as a number keeps its default.
+ * Reads the few pathd.conf options that the checks need. Validation is left to the daemon: here, a
+ * numeric option with an invalid value keeps its default.
  */
 #include <ini.h>
 #include <stdlib.h>

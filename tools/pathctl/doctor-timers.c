@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Timers that fight each other: the kernel's, others' and ours. */
+/* Checks for conflicts between the timeouts of pathd, the kernel and other programs. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,19 +8,19 @@
 #include "doctor.h"
 #include "json.h"
 
-/* TCP sends a lost segment again after this at first (Linux, TCP_RTO_MIN). */
+/* The minimum delay before Linux retransmits a lost TCP segment (TCP_RTO_MIN). */
 #define TCP_RTO_MIN_MS 200
 
-#define HOLD_S 6            /* what pathd has in recovery_tmo; see pathd/kernel/kernel-hold.c */
-#define MULTIPATHD_HOLD_S 5 /* what multipathd writes there by default */
+#define HOLD_S 6            /* set by pathd; see HOLD_MAPPED_S in pathd/kernel/kernel-hold.c */
+#define MULTIPATHD_HOLD_S 5 /* set by multipathd by default */
 
-/* What does not fit, of all sessions of ours. */
+/* Unexpected timeout settings, collected over all sessions of pathd. */
 struct misfits {
-	char holding[300];  /* sessions with another recovery_tmo than ours */
-	char timeouts[300]; /* disks with another timeout */
-	char hosts[300];    /* without an eh_deadline */
+	char holding[300];  /* sessions with an unexpected recovery_tmo */
+	char timeouts[300]; /* disks with an unexpected command timeout */
+	char hosts[300];    /* SCSI hosts without an eh_deadline */
 	bool by_multipathd;
-	bool shared; /* of one session: a map with other paths stands on it */
+	bool shared; /* the current session has a disk in a map with other paths */
 };
 
 static void look_at_holder(struct doctor *doctor, const char *path, void *owner)
@@ -61,8 +61,9 @@ static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, in
 }
 
 /*
- * A session that was lost holds its I/O until pathd lets it go, or for recovery_tmo; pathd changes that
- * while it is lost. Once somebody has written the file the kernel takes the number from nowhere else.
+ * The kernel blocks the I/O of a failed session until pathd releases it or recovery_tmo expires,
+ * and pathd changes recovery_tmo while the session is down. Once any process has written the sysfs
+ * file, the kernel ignores the values that pathd sets.
  */
 static void look_at_recovery(struct doctor *doctor, const char *session, struct misfits *misfits)
 {

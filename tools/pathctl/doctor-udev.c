@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* udev: does it run, does it have our rules, do the rules of others work against them. */
+/*
+ * Checks of udev: whether it runs, whether pathd's rules are installed, and whether other rules
+ * interfere with them.
+ */
 #include <limits.h>
 #include <string.h>
 
@@ -7,7 +10,7 @@
 
 #include "doctor.h"
 
-/* Where udev looks; a name found earlier hides the same name later. udev(7) */
+/* udev's search path. A file overrides files of the same name in later directories; see udev(7). */
 static const char *const folders[] = {
 	"/etc/udev/rules.d",
 	"/run/udev/rules.d",
@@ -16,7 +19,10 @@ static const char *const folders[] = {
 	"/lib/udev/rules.d",
 };
 
-/* Where the rules of this name come from; NULL: nowhere, or hidden by an empty file. */
+/*
+ * Returns the directory from which udev loads @name, or NULL if the file is missing or masked by an
+ * empty one.
+ */
 static const char *rules_folder(const struct doctor *doctor, const char *name)
 {
 	char line[8];
@@ -39,7 +45,7 @@ static void look_at_udev(struct doctor *doctor)
 		      "it does not run: disks get no names, and nobody keeps others from them");
 }
 
-/* What stands behind "# pathd " in the first lines. */
+/* Reads the version from a line "# pathd VERSION" near the top of the file. */
 static void read_version(const struct doctor *doctor, const char *path, char out[32])
 {
 	FILE *file = machine_open(doctor, path);
@@ -108,7 +114,9 @@ static void look_at_rules(struct doctor *doctor)
 		      "pathd's are not there: LVM, md and blkid may take the disks below a map");
 }
 
-/* multipath -u, which asks multipathd, and starts it where its socket waits. */
+/*
+ * These rules run `multipath -u`, which queries multipathd and can start it by socket activation.
+ */
 static void look_at_multipath_rules(struct doctor *doctor)
 {
 	if (doctor->kernel_plane && rules_folder(doctor, "60-multipath.rules"))

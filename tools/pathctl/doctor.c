@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What may be wrong with this machine, as seen by pathd; works without the daemon too. */
+/*
+ * `pathctl doctor`: runs all checks of the host and prints the findings. Also works without the
+ * daemon.
+ */
 #include <json-c/json.h>
 #include <libgen.h>
 #include <limits.h>
@@ -37,7 +40,7 @@ void found(struct doctor *doctor, enum level level, const char *what, const char
 	va_start(arguments, format);
 	vsnprintf(why, sizeof(why), format, arguments);
 	va_end(arguments);
-	/* Files and the kernel repeat what others said. */
+	/* The text may quote files and sysfs attributes, whose content comes from other sources. */
 	utf8_clean(why);
 	give_text(finding, "level", level_names[level]);
 	give_text(finding, "what", what);
@@ -48,7 +51,7 @@ void found(struct doctor *doctor, enum level level, const char *what, const char
 		doctor->worst = level;
 }
 
-/* One line each: "level: what: why: remedy". */
+/* Prints one line per finding: "level: what: why: remedy". */
 static void print(const struct screen *screen, struct json_object *findings)
 {
 	static const char *const members[] = { "what", "why", "remedy" };
@@ -67,7 +70,7 @@ static void print(const struct screen *screen, struct json_object *findings)
 	}
 }
 
-/* NULL when it does not answer. The user is not told: that is a finding of its own. */
+/* Returns NULL if the call fails. Prints no error, because a check reports that as a finding. */
 static struct json_object *ask_quietly(struct context *context, const char *method)
 {
 	struct context quiet = *context;
@@ -103,7 +106,10 @@ static void print_report(struct doctor *doctor)
 	json_object_put(answer);
 }
 
-/* The daemon may have been told another one than the files say: it is where its socket is. */
+/*
+ * The daemon's run directory may differ from the one in pathd.conf, so derive it from the socket
+ * path.
+ */
 static void take_run_dir(struct doctor *doctor)
 {
 	char path[PATH_MAX];

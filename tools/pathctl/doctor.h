@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * pathctl doctor: a table of checks, one file for each family. A check looks at one thing and tells
- * what it found; it never changes anything, loads no module and connects to no other daemon than
- * ours. Files are read below a root folder: tests give a machine made of files.
+ * The checks of `pathctl doctor`, with one file and one table per group of checks.
+ *
+ * Each check examines one thing and reports its findings. It never changes anything, loads no
+ * kernel module and connects to no daemon other than pathd. Files are read relative to a root
+ * directory, so that tests can simulate a host with a directory tree.
  */
 #pragma once
 
@@ -18,12 +20,12 @@ struct json_object;
 
 enum level {
 	LEVEL_OK,
-	LEVEL_NOTE,    /* good to know */
-	LEVEL_WARNING, /* works, but not as well as it could, or not for long */
-	LEVEL_PROBLEM, /* does not work: the exit status is 1 */
+	LEVEL_NOTE,    /* for information */
+	LEVEL_WARNING, /* works, but suboptimally or not for long */
+	LEVEL_PROBLEM, /* does not work; the exit status is 1 */
 };
 
-/** What pathd.conf says of the things that checks compare; defaults where it is silent. */
+/** The pathd.conf options that the checks need. Options that are not set have their defaults. */
 struct settings {
 	char plane[16];
 	char run_dir[108];
@@ -32,64 +34,72 @@ struct settings {
 	char no_path[16];
 	bool beside_multipathd;
 	bool reservations;
-	bool nbd_given; /* there is a section [nbd] with something in it */
+	bool nbd_given; /* the [nbd] section sets at least one option */
 	int64_t path_timeout_ms;
 	int64_t command_timeout_ms;
 	int64_t reconnect_max_ms;
-	int64_t no_path_timeout_ms; /* 0: auto */
+	int64_t no_path_timeout_ms; /* 0 means auto */
 };
 
 struct doctor {
 	struct context *context;
-	const char *root; /* "": this machine, which can be asked, too; else files only */
+	/* "" for this host, which may also be queried directly; otherwise only files are read */
+	const char *root;
 	struct json_object *findings;
 	enum level worst;
 	struct settings settings;
-	char settings_error[200]; /* "": pathd.conf can be read */
-	struct json_object *status; /* of the daemon; NULL: it does not answer */
-	struct json_object *maps;   /* its maps; NULL likewise */
+	char settings_error[200]; /* "" if pathd.conf has no syntax error */
+	struct json_object *status; /* GetStatus reply; NULL if the daemon does not respond */
+	struct json_object *maps;   /* ListMaps reply, or NULL */
 	struct json_object *sessions;
 	struct json_object *paths;
 	struct conflict conflict;
-	bool kernel_plane; /* the daemon runs it, or would if it were started */
+	bool kernel_plane; /* the daemon uses the kernel data plane, or would if started */
 };
 
 struct check {
-	void (*look)(struct doctor *doctor); /* NULL ends a table */
+	void (*look)(struct doctor *doctor); /* runs the check; NULL terminates the table */
 };
 
-/* One table for each family, in the order of the report. */
-extern const struct check daemon_checks[]; /* does it answer, which plane, what it complains of */
-extern const struct check kernel_checks[]; /* what this kernel offers */
-extern const struct check other_checks[];  /* iscsid, multipathd, sessions and maps of others */
-extern const struct check udev_checks[];   /* rules */
-extern const struct check queue_checks[];  /* I/O without a path */
-extern const struct check timer_checks[];  /* timers that fight each other */
-extern const struct check network_checks[]; /* by which interfaces sessions leave */
-extern const struct check host_checks[];   /* limits, rights, folders, clock */
+/* One table per group of checks, in the order of the report. */
+extern const struct check daemon_checks[]; /* daemon: reachability, version, reported problems */
+extern const struct check kernel_checks[]; /* kernel features and the data plane */
+extern const struct check other_checks[];  /* iscsid, multipathd, their sessions and maps */
+extern const struct check udev_checks[];   /* udev and its rules */
+extern const struct check queue_checks[];  /* queueing of I/O while no path is usable */
+extern const struct check timer_checks[];  /* conflicting timeouts */
+extern const struct check network_checks[]; /* the interfaces that sessions use */
+extern const struct check host_checks[];   /* limits, permissions, directories, clock */
 
-/** found - one finding. @remedy: what to do, or NULL; @format: why. */
+/**
+ * found - add a finding to the report.
+ * @what: the object or setting that the finding is about
+ * @remedy: the suggested fix, or NULL
+ * @format: the explanation
+ */
 void found(struct doctor *doctor, enum level level, const char *what, const char *remedy,
 	   const char *format, ...) __attribute__((format(printf, 5, 6)));
 
-/* doctor-machine.c: files below the root */
+/* doctor-machine.c: access to files relative to doctor->root */
 
 bool live(const struct doctor *doctor);
 bool machine_has(const struct doctor *doctor, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/** machine_read - the first line, without its newline; false: none. */
+/** machine_read - read the first line of a file, without its newline. Returns false on failure. */
 bool machine_read(const struct doctor *doctor, char *out, size_t size, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
-/** machine_number - a file that holds one; @otherwise where it does not. */
+/** machine_number - read a decimal number from a file. Returns @fallback on failure. */
 int64_t machine_number(const struct doctor *doctor, int64_t otherwise, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/** machine_path - with the root in front; NULL when it is too long. */
+/** machine_path - format a path with doctor->root in front. Returns @out, or NULL if too long. */
 const char *machine_path(const struct doctor *doctor, char *out, size_t size, const char *format,
 			 ...) __attribute__((format(printf, 4, 5)));
 FILE *machine_open(const struct doctor *doctor, const char *path);
 /**
- * machine_each - everything that matches a pattern of glob(7), in order; @path: without the root.
- * Returns how many there are; @visit may be NULL.
+ * machine_each - call @visit for each file that matches a glob(7) pattern, in sorted order.
+ * @visit: receives the path without doctor->root; may be NULL
+ *
+ * Returns the number of matches.
  */
 size_t machine_each(struct doctor *doctor, const char *pattern,
 		    void (*visit)(struct doctor *doctor, const char *path, void *owner),
@@ -98,12 +108,14 @@ size_t machine_each(struct doctor *doctor, const char *pattern,
 /* doctor-settings.c */
 void settings_default(struct settings *settings);
 void settings_read(struct doctor *doctor);
-/** How long I/O is held without a path; -1: for ever; 0: not at all. */
+/**
+ * settings_queue_ms - how long I/O is queued without a path. -1 means indefinitely, 0 not at all.
+ */
 int64_t settings_hold_ms(const struct settings *settings);
 
-/** What a file name ends with, behind the last '/'. */
+/** last_component - return the part of @path after the last '/'. */
 const char *last_name(const char *path);
-/** The session of the kernel (a path in sysfs) was made by pathd. */
+/** is_pathd_session - whether pathd created the kernel session at the sysfs path @session. */
 bool session_is_ours(const struct doctor *doctor, const char *session);
-/** Add ", TEXT" or "TEXT" while there is room, then ", …". */
+/** list_add - append @text to a comma-separated list. If it does not fit, append ", …" once. */
 void list_add(char *list, size_t size, const char *text);

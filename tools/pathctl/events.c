@@ -28,7 +28,7 @@ struct following {
 	bool only_past;
 };
 
-/* An answer without an event: all that are kept are out. */
+/* A reply without an event marks the end of the stored events. */
 static bool on_answer(struct context *context, struct json_object *answer, void *owner)
 {
 	const struct following *following = owner;

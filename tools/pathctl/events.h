@@ -4,5 +4,5 @@
 struct json_object;
 struct screen;
 
-/** event_print - one line. */
+/** event_print - print one event as a line of text. */
 void event_print(const struct screen *screen, struct json_object *event);

@@ -6,7 +6,9 @@
 
 #include "interface.h"
 
-/* The lines of a type, up to its ")"; NULL: there is none. */
+/*
+ * Returns the first line of a type's body, which ends at a line ")", or NULL if it is not defined.
+ */
 static const char *find_type(const char *name, size_t length)
 {
 	char start[64];
@@ -17,7 +19,7 @@ static const char *find_type(const char *name, size_t length)
 	return found ? found + strlen(start) : NULL;
 }
 
-/* What follows "  NAME: " in a line of its own; NULL: there is none. */
+/* Returns the field's type, which follows "  NAME: " and an optional '?', or NULL if not found. */
 static const char *find_field(const char *line, const char *name, size_t length)
 {
 	for (; line && *line != ')'; line = strchr(line, '\n') + 1)
@@ -37,7 +39,7 @@ bool fields_have(const char *type, const char *path, size_t length)
 	char inner[64];
 
 	if (!value || !dot)
-		return value && !is_type && *value != '['; /* neither an object nor a list */
+		return value && !is_type && *value != '['; /* neither an object nor an array */
 	snprintf(inner, sizeof(inner), "%.*s", (int)strcspn(value, ",\n"), value);
 	return is_type && fields_have(inner, dot + 1, length - own - 1);
 }

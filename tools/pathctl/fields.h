@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which members the objects in answers have: org.pathd.varlink says it. */
+/* Lookup of the fields of reply objects in the interface definition, org.pathd.varlink. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
 /**
- * fields_have - is there such a member that fits into a cell? @type: "Map"; @path: "state", or
- * "stats.ios"; it ends after @length bytes.
+ * fields_have - whether a Varlink type has a scalar field, which can be shown in a table cell.
+ * @type: for example "Map"
+ * @path: for example "state" or "stats.ios"; @length bytes, not necessarily NUL-terminated
  */
 bool fields_have(const char *type, const char *path, size_t length);

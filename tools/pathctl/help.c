@@ -32,7 +32,7 @@ const struct verb *verb_find(const struct noun *noun, const char *name)
 	return NULL;
 }
 
-/* "  left      right", on two lines when left is long. */
+/* Prints two aligned columns. If @left is too long, @right goes on the next line. */
 static void print_pair(FILE *out, const char *left, const char *right)
 {
 	const int length = (int)strlen(left);

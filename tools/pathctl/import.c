@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Changing over from open-iscsi and multipath-tools. */
+/* `pathctl import`: migration from open-iscsi and multipath-tools. */
 #include <json-c/json.h>
 
 #include "base/array.h"
@@ -19,7 +19,7 @@ static const char *const verdicts[] = {
 	[PLAN_LOST] = "lost",
 };
 
-/* What is lost comes last, where it is seen. */
+/* Settings that cannot be imported are printed last, where the user will notice them. */
 static void print(const struct screen *screen, const struct plan *plan)
 {
 	size_t counts[ARRAY_SIZE(verdicts)] = { 0 };

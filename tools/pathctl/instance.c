@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The initiators of this machine: pathd itself, and cards that do iSCSI. Sysfs tells; no daemon is asked. */
+/*
+ * `pathctl instance`: lists the initiators of this host, which are pathd itself and iSCSI offload
+ * HBAs. The data comes from sysfs, not from the daemon.
+ */
 #include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +13,7 @@
 #include "list.h"
 #include "table.h"
 
-#define FLASH "/sys/bus/iscsi_flashnode/devices" /* what cards keep in their own memory */
+#define FLASH "/sys/bus/iscsi_flashnode/devices" /* entries in the HBAs' flash memory */
 
 static const struct table instance_table = {
 	.list = "instances",
@@ -38,7 +41,7 @@ static const struct table target_table = {
 	},
 };
 
-/* Drivers refuse to tell what they do not have, or print a null pointer. */
+/* If a driver has no value for an attribute, it fails the read or prints a null pointer. */
 static bool is_told(const char *text)
 {
 	return *text && strcmp(text, "(null)") != 0 && strcmp(text, "<NULL>") != 0;
@@ -70,7 +73,7 @@ static void add_host(struct doctor *machine, const char *host, void *rows)
 	struct json_object *row;
 	char driver[64];
 
-	/* The kernel's software initiators have a host for each session. */
+	/* Skip the kernel's software initiators, which create one SCSI host per session. */
 	if (!machine_read(machine, driver, sizeof(driver), "/sys/class/scsi_host/%s/proc_name",
 			  last_name(host)) ||
 	    strcmp(driver, "iscsi_tcp") == 0 || strcmp(driver, "iscsi_iser") == 0)
@@ -102,7 +105,10 @@ static void add_portal(const struct doctor *machine, struct json_object *row, co
 	}
 }
 
-/* Entries without a name are free, or portals that the card asks. Their secrets are never read. */
+/*
+ * Skips entries without a target name, which are unused or are discovery portals. Never reads
+ * secrets.
+ */
 static void add_entry(struct doctor *machine, const char *session, void *rows)
 {
 	const int64_t tag = machine_number(machine, -1, "%s/tpgt", session);

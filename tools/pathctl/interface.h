@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #pragma once
 
-/** include/org.pathd.varlink, as the build found it. */
+/** The text of include/org.pathd.varlink, embedded at build time. */
 extern const char interface_text[];

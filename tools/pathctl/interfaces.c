@@ -14,9 +14,9 @@
 #include "interfaces.h"
 #include "json.h"
 
-#define NESTED_MAX 8 /* a VLAN on a bridge on a bond is 3 */
+#define NESTED_MAX 8 /* a VLAN on a bridge on a bond has depth 3 */
 
-/* ---- which interface ---- */
+/* ---- the interface of a session ---- */
 
 static void name_of_address(const struct sockaddr *address, char name[IF_NAMESIZE])
 {
@@ -34,7 +34,7 @@ static void name_of_address(const struct sockaddr *address, char name[IF_NAMESIZ
 	freeifaddrs(all);
 }
 
-/* @text: ADDRESS:PORT or [ADDRESS]:PORT; freed by freeaddrinfo(). */
+/* Parses ADDRESS:PORT or [ADDRESS]:PORT. The caller frees the result with freeaddrinfo(). */
 static struct addrinfo *read_address(const char *text)
 {
 	const struct addrinfo hints = {
@@ -54,7 +54,7 @@ static struct addrinfo *read_address(const char *text)
 	return getaddrinfo(host, colon + 1, &hints, &address) == 0 ? address : NULL;
 }
 
-/* Connecting a datagram socket sends nothing: it asks for the route. */
+/* connect() on a datagram socket only looks up the route; it sends nothing. */
 static void name_of_route(const struct addrinfo *peer, char name[IF_NAMESIZE])
 {
 	cleanup(closep) int fd = socket(peer->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -70,7 +70,10 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 {
 	struct addrinfo *address;
 
-	/* The address of its end here may be another interface's, or the loopback's. */
+	/*
+	 * Prefer the reported interface: the local address may belong to another one, or to
+	 * loopback.
+	 */
 	snprintf(name, IF_NAMESIZE, "%.*s", IF_NAMESIZE - 1, text_of(session, "interface"));
 	if (name[0])
 		return;
@@ -80,7 +83,7 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 		freeaddrinfo(address);
 		return;
 	}
-	/* One that was there before the daemon: nobody has told its end here. */
+	/* The local address of a session that predates the daemon is unknown, so use the route. */
 	address = read_address(text_of(session, "address"));
 	if (address) {
 		name_of_route(address, name);
@@ -88,7 +91,7 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 	}
 }
 
-/* ---- what stands on what ---- */
+/* ---- dependencies between interfaces ---- */
 
 static bool needs(const char *name, const char *lower, int depth)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Network interfaces of this host, and which of them a session leaves by. */
+/* Finding the network interface that a session uses, and the interfaces that it depends on. */
 #pragma once
 
 #include <net/if.h>
@@ -7,11 +7,13 @@
 
 struct json_object;
 
-/** session_interface - of a session as the daemon shows it; "" where that cannot be told. */
+/** session_interface - get the outgoing interface of a Session object; "" if it is unknown. */
 void session_interface(struct json_object *session, char name[IF_NAMESIZE]);
 
 /**
- * interface_needs - does @name end with @lower? It may be that one, or a VLAN or bridge on it; a bond
- * ends with the last of its interfaces only.
+ * interface_depends_on - whether interface @name goes down when interface @lower does.
+ *
+ * This is true for @lower itself and for a VLAN or bridge on top of it. A bond goes down only if
+ * all of its members do.
  */
 bool interface_needs(const char *name, const char *lower);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the verbs that list things share. */
+/* Helpers shared by the subcommands that print lists. */
 #pragma once
 
 #include <stddef.h>
@@ -12,20 +12,26 @@ struct json_object;
 struct screen;
 struct table;
 
-/** --names, --output */
+/** The options --names and --output. */
 extern const struct option_spec list_options[];
 
 /**
- * show_list - as show(), with @table; with --names only the names of its rows, one a line.
- * @parameters: consumed, may be NULL
+ * show_list - call a method and print the reply as @table, or as JSON with --json.
+ * @parameters: consumed; may be NULL
+ *
+ * With --names, prints only the name of each row, one per line.
  */
 enum status show_list(struct context *context, const struct arguments *arguments,
 		      const char *method, struct json_object *parameters,
 		      const struct table *table);
 
-/** print_list - the second half of show_list(), after table_choose(), for rows that no daemon tells. */
+/**
+ * print_list - print @reply as show_list() does, for rows that do not come from the daemon.
+ *
+ * Call table_choose() first.
+ */
 void print_list(struct context *context, const struct arguments *arguments, const struct table *table,
 		struct json_object *answer);
 
-/** format_ago - "3 s ago"; "never" for 0. */
+/** format_ago - format the age of a timestamp, such as "3 s ago", or "never" if @time_us is 0. */
 void format_ago(const struct screen *screen, int64_t time_us, char *out, size_t size);

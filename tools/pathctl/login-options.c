@@ -34,7 +34,7 @@ enum status number_parse(struct context *context, const char *name, const char *
 	return misuse(context, hint, "%s %s: not accepted", name, text);
 }
 
-/* A secret that everybody on this host can read is none. */
+/* A file that every user on this host can read does not keep a secret. */
 static bool readable_by_others(int fd)
 {
 	struct stat file;
@@ -51,7 +51,7 @@ enum status secret_load(struct context *context, const char *path, struct json_o
 	size_t length = 0;
 	ssize_t count;
 
-	/* The secret goes into JSON, which leaves copies behind: this process leaves no core. */
+	/* The JSON library leaves copies of the secret in memory, so disable core dumps. */
 	prctl(PR_SET_DUMPABLE, 0);
 	if (fd < 0)
 		return complain(context, NULL, "cannot open %s: %s", path, strerror(errno));

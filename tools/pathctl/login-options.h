@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The options that every verb with credentials and digests has. */
+/* Options shared by the subcommands that accept login settings, such as credentials and digests. */
 #pragma once
 
 #include "pathd/login-options.h"
@@ -23,20 +23,22 @@ struct json_object;
 /* clang-format on */
 
 /**
- * login_options_give - the LoginOptions that were given, into @parameters (nothing when none).
+ * add_login_options - add the given login options to @parameters as a LoginOptions object.
  *
- * Returns STATUS_DONE, else after it told the user why.
+ * Adds nothing if none was given. Returns STATUS_DONE, or another status after printing the error.
  */
 enum status login_options_give(struct context *context, const struct arguments *arguments,
 			       struct json_object *parameters);
 
 /**
- * secret_load - a secret from a file, or from standard input for "-". One newline at the end is
- * dropped.
- * @out: new JSON text
+ * secret_load - read a secret from a file, or from standard input if @path is "-".
+ * @out: a new JSON string, without one trailing newline if the input had one
  */
 enum status secret_load(struct context *context, const char *path, struct json_object **out);
 
-/** number_parse - digits within limits; says what is wrong as "--name". */
+/**
+ * number_parse - parse a decimal number in the range @min to @max.
+ * @name: names the argument in the error message, for example "--count"
+ */
 enum status number_parse(struct context *context, const char *name, const char *text,
 			 long long least, long long most, long long *out);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* login, logout, rescan. */
+/* The subcommands login, logout and rescan. */
 #include <json-c/json.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 #include "login-options.h"
 #include "which.h"
 
-/* An option that may be given several times. */
+/* Adds all values of a repeatable option to @parameters as an array. */
 static void give_texts(struct json_object *parameters, const char *member,
 		       const struct arguments *arguments, const char *option)
 {

@@ -52,7 +52,7 @@ static void print_policy_note(const struct screen *screen, struct json_object *m
 	tree_note(screen, "", "policy", text);
 }
 
-/* Named and counted as in pathd.conf, where they are changed. */
+/* Uses the option names and units of pathd.conf, because that is where the user changes them. */
 static void print_timers_note(const struct screen *screen, struct json_object *map)
 {
 	static const struct {
@@ -75,7 +75,7 @@ static void print_timers_note(const struct screen *screen, struct json_object *m
 		tree_note(screen, "", "timers", text);
 }
 
-/* Only while there is no path. */
+/* Prints how long I/O will be queued, if the map has no usable path. */
 static void print_wait_note(const struct screen *screen, struct json_object *map)
 {
 	const int64_t until_us = number_of(map, "held_until_us");
@@ -136,7 +136,7 @@ static void print_traffic_note(const struct screen *screen, struct json_object *
 	tree_note(screen, "", "traffic", text);
 }
 
-/* Its path may not be among those below. */
+/* The path through the lost portal may be missing from the paths that are listed below. */
 static void print_loss_note(const struct screen *screen, struct json_object *map)
 {
 	char time[40];
@@ -167,7 +167,9 @@ static int64_t group_of(struct json_object *path)
 	return has(path, "group") ? number_of(path, "group") : NO_GROUP;
 }
 
-/* Paths first .. last are one group. @rows: theirs and those that follow; returns the latter. */
+/*
+ * Prints the path group of paths @first to @last. @rows starts with their lines; returns the rest.
+ */
 static const char *print_group(const struct screen *screen, struct json_object *answer,
 			       const char *rows, size_t first, size_t last)
 {

@@ -23,7 +23,7 @@ static void print_all(const struct screen *screen, struct json_object *answer, b
 	map_print_tree(screen, answer);
 }
 
-/* Without a name: one after the other. */
+/* Prints every map in turn, for `map show` without a name. */
 static enum status show_all(struct context *context)
 {
 	struct json_object *maps = NULL;
@@ -94,7 +94,7 @@ static enum status run_remove(struct context *context, const struct arguments *a
 	return show(context, "RemoveMap", parameters, NULL);
 }
 
-/* auto, fail, queue, or milliseconds. */
+/* Parses the value of --no-path: auto, fail, queue, or a timeout in milliseconds. */
 static enum status give_no_path(struct context *context, const char *text,
 				struct json_object *parameters)
 {

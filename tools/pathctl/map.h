@@ -5,11 +5,11 @@ struct json_object;
 struct screen;
 struct table;
 
-/** map_print_tree - an answer of GetMap as a tree: the map, its groups, their paths. */
+/** map_print_tree - print a GetMap reply as a tree of the map, its path groups and their paths. */
 void map_print_tree(const struct screen *screen, struct json_object *answer);
 
-/** map_policy_source - where a policy was set, for people: "built in", "pathd.conf", … */
+/** map_policy_source - describe where a policy was set: "built in", "pathd.conf", … */
 const char *map_policy_source(const char *source);
 
-/** An answer of ListMaps. */
+/** The table for a ListMaps reply. */
 extern const struct table map_table;

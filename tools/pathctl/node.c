@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The node's name and ids, and the secret that targets prove. */
+/*
+ * `pathctl node` (the initiator name and the cluster and node IDs) and `pathctl chap` (the target
+ * secret for mutual CHAP).
+ */
 #include <json-c/json.h>
 
 #include "base/fault.h"
@@ -21,7 +24,7 @@ static const char *or_unset(const char *text)
 	return *text ? text : "not set";
 }
 
-/* Whoever has no reservations has no ids, and needs no line about them. */
+/* A node that does not use reservations has no IDs, so omit that line. */
 static void print_node(const struct screen *screen, struct json_object *answer)
 {
 	const char *cluster_id = text_of(answer, "cluster_id");

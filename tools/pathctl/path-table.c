@@ -38,7 +38,7 @@ void cell_portal(struct cell *cell)
 		 *portal ? portal : text_of(cell->row, "target"));
 }
 
-/* ---- below a node of a tree: no headings tell what a number is ---- */
+/* ---- rows in a tree, which have no headings, so each number has a label ---- */
 
 static void format_name(struct cell *cell)
 {

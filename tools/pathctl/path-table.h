@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Paths as rows: what all tables of paths show alike, and their rows in a tree. */
+/* Cell formatters shared by all tables of paths, and the path lines of tree output. */
 #pragma once
 
 struct cell;
@@ -9,14 +9,14 @@ struct screen;
 #define PATH_STATES_FAILED "failed admin_failed down"
 #define PATH_STATES_DEGRADED "marginal gated checking"
 
-/** The state as people read it, with the reason. */
+/** The human-readable state of a path, with the reason. */
 void cell_path_state(struct cell *cell);
 
-/** "0 in use" */
+/** The path group, such as "0 in use". */
 void cell_path_group(struct cell *cell);
 
-/** Where a path or session leads to: a portal, or what another transport has in its place. */
+/** The portal of a path or session. For transports other than iSCSI, the target port. */
 void cell_portal(struct cell *cell);
 
-/** path_rows - the paths of an answer for a tree, see table_rows(); freed by the caller. */
+/** path_rows - format the paths in @reply with table_rows(). The caller frees the result. */
 char *path_rows(const struct screen *screen, struct json_object *answer, size_t indent);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* From a command line to a verb. */
+/* Parses the command line and dispatches it to a subcommand. */
 #include <errno.h>
 #include <langinfo.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #define SOCKET_DEFAULT "/run/pathd/pathd.sock"
 #define TIMEOUT_DEFAULT_S 120
 #define TIMEOUT_MAX_S 86400
-#define WIDTH_DEFAULT 80 /* of a terminal that does not know, as a serial line */
+#define WIDTH_DEFAULT 80 /* for a terminal that reports no size, such as a serial line */
 
 static enum status unknown(FILE *errors, const char *kind, const char *name, const char *hint)
 {
@@ -60,10 +60,10 @@ static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *
 	return STATUS_DONE;
 }
 
-/* Only a terminal has a width and colours; others get the whole text of each line. */
+/* Only a terminal gets colours and a width limit. Other output has complete, unwrapped lines. */
 static void look_at_terminal(struct screen *screen)
 {
-	const char *no_color = getenv("NO_COLOR"); /* no-color.org */
+	const char *no_color = getenv("NO_COLOR"); /* see no-color.org */
 	const char *terminal = getenv("TERM");
 	const int fd = fileno(screen->out);
 	struct winsize size = { 0 };
@@ -75,7 +75,7 @@ static void look_at_terminal(struct screen *screen)
 	screen->colour = !(no_color && *no_color) && terminal && strcmp(terminal, "dumb") != 0;
 }
 
-/* The global options of a command line. */
+/* Initializes @context from the global options and the environment. */
 static enum status set_up(struct context *context, const struct arguments *arguments)
 {
 	const char *socket = arguments_value(arguments, "socket");
@@ -129,7 +129,10 @@ static enum status run_verb(const struct noun *noun, const struct verb *verb,
 	return status;
 }
 
-/* Global options before the noun: move them behind the verb. */
+/*
+ * Counts the arguments that belong to global options before the noun. dispatch() moves them after
+ * the subcommand.
+ */
 static size_t leading_options(int argc, const char *const *argv)
 {
 	int i = 0;
@@ -192,7 +195,7 @@ static enum status dispatch(int argc, const char *const *argv, FILE *out, FILE *
 
 #define CHECK_UNKNOWN 3
 
-/* Also where the rest of the line is wrong. */
+/* Detects `status --check` even if the rest of the command line is invalid. */
 static bool is_check(int argc, const char *const *argv)
 {
 	const size_t leading = leading_options(argc, argv);
@@ -203,7 +206,9 @@ static bool is_check(int argc, const char *const *argv)
 	return checks && leading < (size_t)argc && strcmp(argv[leading], "status") == 0;
 }
 
-/* Monitoring shows the first line of the output and knows four exit statuses. */
+/*
+ * Monitoring systems show the first line of standard output and accept only exit statuses 0 to 3.
+ */
 static int check(int argc, const char *const *argv, FILE *out)
 {
 	static const char prefix[] = "pathctl: ";
@@ -236,7 +241,7 @@ int pathctl_main(int argc, const char *const *argv, FILE *out, FILE *errors)
 	if (is_check(argc - 1, argv + 1))
 		return check(argc - 1, argv + 1, out);
 	status = dispatch(argc - 1, argv + 1, out, errors);
-	/* A full disk or a closed pipe is a failure too. */
+	/* A write error, such as a full disk or a closed pipe, makes the command fail. */
 	if (fflush(out) != 0 && status == STATUS_DONE) {
 		if (errno != EPIPE)
 			fprintf(errors, "pathctl: cannot write the output: %s\n", strerror(errno));

@@ -50,7 +50,9 @@ static enum status run(struct context *context, const struct arguments *argument
 			return status;
 		answered += status == STATUS_DONE;
 		fflush(context->screen.out);
-		/* An answer that was too late must not be taken for the next one. */
+		/*
+		 * Reconnect, so that a late reply is not mistaken for the reply to the next ping.
+		 */
 		client_close(context->client);
 		context->client = NULL;
 	}

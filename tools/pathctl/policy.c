@@ -66,8 +66,9 @@ static enum status run_show(struct context *context, const struct arguments *arg
 }
 
 /*
- * The setting of a path in which @member is still free. What is given twice becomes a second
- * setting of that path, which the daemon refuses with its own words.
+ * Returns a settings object for @path in which @member is not yet set, and creates one if
+ * necessary. A value that is given twice thus yields two objects for the path, which the daemon
+ * rejects with its own error message.
  */
 static struct json_object *setting_of(struct json_object *settings, const char *path,
 				      const char *member)
@@ -101,7 +102,7 @@ static enum status give_weight(struct context *context, const char *text,
 	return STATUS_DONE;
 }
 
-/* One option with one or more paths, separated by commas. */
+/* Handles one option whose value is a comma-separated list of paths. */
 static enum status give_option(struct context *context, const char *name, const char *value,
 			       struct json_object *settings)
 {

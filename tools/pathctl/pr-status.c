@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Cluster managers and watchdogs act on the exit status of the verbs of pr: each outcome has its
- * own, and what nobody knows is never told as done or as fenced.
+ * Exit statuses of `pathctl pr`. Cluster managers and watchdogs act on them, so each outcome has
+ * its own status, and an unknown outcome is never reported as success or as fenced.
  */
 #include <string.h>
 
@@ -11,7 +11,7 @@
 #include "json.h"
 #include "pr.h"
 
-/* Of several maps the worst counts; the worst last. */
+/* Ordered from best to worst. With several maps, the worst status applies. */
 static const enum status by_weight[] = {
 	STATUS_DONE,   STATUS_UNSUPPORTED, STATUS_CONFLICT, STATUS_UNKNOWN,
 	STATUS_FAILED, STATUS_FOREIGN,     STATUS_LOST,     STATUS_FENCED,
@@ -59,7 +59,7 @@ enum status pr_status_of_state(const char *state, bool named)
 	for (size_t i = 0; i < ARRAY_SIZE(statuses); i++)
 		if (strcmp(statuses[i].state, state) == 0)
 			return statuses[i].status;
-	return STATUS_UNKNOWN; /* joining and leaving, too */
+	return STATUS_UNKNOWN; /* includes "joining" and "leaving" */
 }
 
 enum status pr_status_of_states(struct json_object *answer, bool named)

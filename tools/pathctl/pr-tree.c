@@ -41,7 +41,7 @@ static void print_reserved(const struct screen *screen, struct json_object *rese
 	tree_note(screen, "", "reserved", text);
 }
 
-/* The elements of @rows' list below one branch. */
+/* Prints a branch named @title, with the rows of @table as its children. */
 static void print_branch(const struct screen *screen, const char *title, const struct table *table,
 			 struct json_object *reservation, bool last)
 {

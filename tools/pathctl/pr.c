@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Persistent reservations: who may write. */
+/* `pathctl pr`: shows and changes SCSI persistent reservations. */
 #include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "pr.h"
 #include "table.h"
 
-/* ask(), and what its failure means here. */
+/* Like ask(), but maps a failure to the exit statuses of `pathctl pr`. */
 static enum status ask_daemon(struct context *context, const char *method,
 			      struct json_object *parameters, struct json_object **answer)
 {
@@ -24,7 +24,7 @@ static enum status ask_daemon(struct context *context, const char *method,
 	return status == STATUS_DONE ? STATUS_DONE : pr_status_of_error(context->error);
 }
 
-/* ---- what is the case ---- */
+/* ---- showing the state ---- */
 
 static enum status show_reservations(struct context *context, const char *map, bool named,
 				     void (*print)(const struct screen *screen,
@@ -64,7 +64,7 @@ static enum status run_keys(struct context *context, const struct arguments *arg
 	return show_reservations(context, map, map != NULL, pr_print_keys);
 }
 
-/* For archives and programs: always as JSON. */
+/* The output is meant for archives and programs, so it is always JSON. */
 static enum status run_certificate(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
@@ -86,7 +86,7 @@ static const char *source_text(const char *source)
 	return strcmp(source, "stored") == 0 ? "pathctl node" : source;
 }
 
-/* @node: 0: this one */
+/* Prints the reservation key of @node, or of this node if @node is 0. */
 static enum status print_node_key(struct context *context, struct json_object *ids, uint16_t node)
 {
 	const char *source = text_of(ids, "ids_source");
@@ -133,9 +133,9 @@ static enum status run_key(struct context *context, const struct arguments *argu
 	return status;
 }
 
-/* ---- to change it ---- */
+/* ---- changing the state ---- */
 
-/* One map, or all of them: which must be said. */
+/* The user must either name a map or give --all; there is no default. */
 static enum status give_map(struct context *context, const struct arguments *arguments,
 			    size_t word, struct json_object *parameters)
 {
@@ -151,7 +151,11 @@ static enum status give_map(struct context *context, const struct arguments *arg
 	return STATUS_DONE;
 }
 
-/* Verbs are named as the actions. @parameters: consumed; @word: where the map is. */
+/*
+ * Calls ChangeReservation, with the name of the subcommand as the action.
+ * @word: index of the positional argument that names the map
+ * @parameters: consumed
+ */
 static enum status change(struct context *context, const struct arguments *arguments, size_t word,
 			  struct json_object *parameters)
 {
@@ -223,7 +227,7 @@ static enum status run_verify(struct context *context, const struct arguments *a
 	return run_change(context, arguments);
 }
 
-/* ---- the verbs ---- */
+/* ---- subcommands ---- */
 
 #define ALL { "all", NULL, "all protected maps", false }
 #define FORCE { "force", NULL, "do what is refused otherwise; the refusal says what that is", false }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Persistent reservations: how they look, and what the exit status says of them. */
+/* Output and exit statuses of the persistent reservation subcommands (`pathctl pr`). */
 #pragma once
 
 #include <stdbool.h>
@@ -11,31 +11,32 @@ struct json_object;
 struct screen;
 struct table;
 
-/* ---- exit statuses; of several maps the worst ---- */
+/* ---- exit statuses; with several maps, the worst one applies ---- */
 
-/** Of a positive errno: the daemon's code, or why it did not answer. */
+/** Exit status for a positive errno, from the daemon's reply or from the connection to it. */
 enum status pr_status_of_error(int64_t error);
 
 /**
- * pr_status_of_state - "joined", "fenced", …
- * @named: the user asks about this map; else one that is not to be protected is as it should be
+ * pr_status_of_state - return the exit status for a reservation state ("joined", "fenced", …).
+ * @named: the user named this map. If false, a map that is not meant to use reservations (state
+ *   "off" or "left") yields success.
  */
 enum status pr_status_of_state(const char *state, bool named);
 
-/** Of ListReservations' answer. */
+/** Exit status for a ListReservations reply. */
 enum status pr_status_of_states(struct json_object *answer, bool named);
 
-/** Of ChangeReservation's answer. */
+/** Exit status for a ChangeReservation reply. */
 enum status pr_status_of_results(struct json_object *answer);
 
-/* ---- ListReservations' answer for people ---- */
+/* ---- human-readable output of a ListReservations reply ---- */
 
-/** A tree for each map: its keys, and its paths. */
+/** Print a tree of keys and paths for each map. */
 void pr_print_trees(const struct screen *screen, struct json_object *answer);
 
-/** A table of all keys, and its description. */
+/** The table of all keys, and the function that prints it. */
 extern const struct table pr_key_table;
 void pr_print_keys(const struct screen *screen, struct json_object *answer);
 
-/** A line for each map that is not as it should be. */
+/** Print one line for each map whose reservation state indicates a problem. */
 void pr_print_problems(const struct screen *screen, struct json_object *answer);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* SCSI commands to the unit of a map or to a LUN of a session, as somebody above pathd would send them. */
+/*
+ * `pathctl scsi`: sends a SCSI command to the LUN of a map or to a LUN of a session, as an
+ * application on top of pathd would.
+ */
 #include <json-c/json.h>
 #include <string.h>
 
@@ -16,7 +19,7 @@
 #include "which.h"
 
 #define DATA_MAX 16384
-#define ATTENTIONS_MAX 8 /* our limit: of what a unit has to tell a session that never asked it */
+#define ATTENTIONS_MAX 8 /* our own limit on the unit attentions pending for a new session */
 
 static void print_product(FILE *out, const uint8_t *data)
 {
@@ -29,7 +32,7 @@ static void print_product(FILE *out, const uint8_t *data)
 
 static void print_inquiry(FILE *out, const uint8_t *data, size_t length)
 {
-	/* Peripheral qualifier 3. SPC-4, "Standard INQUIRY data". */
+	/* Peripheral qualifier 3 means that there is no LUN. SPC-4, "Standard INQUIRY data". */
 	if (length > 0 && data[0] >> 5 == 3)
 		fputs("no unit is there\n", out);
 	else if (length >= 36)
@@ -70,7 +73,7 @@ static void print_bytes(FILE *out, const uint8_t *data, size_t length)
 
 static const struct request {
 	const char *name;
-	const char *cdb; /* NULL: a reset */
+	const char *cdb; /* NULL for LOGICAL UNIT RESET */
 	int64_t data_in_length;
 	void (*print)(FILE *out, const uint8_t *data, size_t length);
 } requests[] = {
@@ -81,7 +84,7 @@ static const struct request {
 	{ "reserve", "160000000000", 0, print_bytes },
 	{ "release", "170000000000", 0, print_bytes },
 	{ "reset", NULL, 0, print_bytes },
-	{ "cdb", "", 0, print_bytes }, /* as given */
+	{ "cdb", "", 0, print_bytes }, /* the user supplies the CDB */
 };
 
 static const struct request *find_request(const char *name)
@@ -102,7 +105,7 @@ static struct scsi_sense sense_of(struct json_object *answer)
 	return sense;
 }
 
-/* What the unit said, if it was not GOOD. */
+/* Converts the SCSI status to an exit status, and prints it unless it is GOOD. */
 static enum status judge(struct context *context, struct json_object *answer)
 {
 	const int64_t status = number_of(answer, "status");
@@ -138,7 +141,7 @@ static enum status print_answer(struct context *context, const struct request *r
 	return judge(context, answer);
 }
 
-/* SESSION:LUN is no name of a map, and no identity. */
+/* Parses MAP or SESSION:LUN. No map name or WWID has the form SESSION:LUN. */
 static enum status give_unit(struct context *context, const char *text, struct json_object *parameters)
 {
 	const size_t digits = strspn(text, "0123456789");
@@ -156,7 +159,10 @@ static enum status give_unit(struct context *context, const char *text, struct j
 	return session_give(context, session, parameters);
 }
 
-/* Of a map the daemon has heard what its unit had to tell; a LUN without a path tells it now. */
+/*
+ * For a map, the daemon has already consumed the unit attentions. A LUN without a path may still
+ * have some pending, so retry the command.
+ */
 static enum status send_command(struct context *context, struct json_object *parameters,
 				struct json_object **answer)
 {

@@ -13,7 +13,7 @@
 #include "tree.h"
 #include "which.h"
 
-/* logging_out is "logging out" to people. */
+/* Replaces underscores with spaces, so that logging_out is shown as "logging out". */
 static void format_state(struct cell *cell)
 {
 	snprintf(cell->text, sizeof(cell->text), "%s", text_of(cell->row, "state"));
@@ -30,7 +30,7 @@ static void format_portal(struct cell *cell)
 		 *portal ? portal : text_of(cell->row, "transport"));
 }
 
-/* While it is not up: the one that it waits for. */
+/* While the session is down, shows the interface that it is bound to and waiting for. */
 static void format_interface(struct cell *cell)
 {
 	const char *interface = text_of(cell->row, "interface");
@@ -39,7 +39,7 @@ static void format_interface(struct cell *cell)
 		 *interface ? interface : text_of(cell->row, "from"));
 }
 
-/* Why it is not up, and when that may change. */
+/* For a session that is not up, shows the last error and the time until the next login. */
 static void format_note(struct cell *cell)
 {
 	const int64_t retry_ms = number_of(cell->row, "retry_in_ms");
@@ -150,7 +150,7 @@ static void print_auth(const struct screen *screen, struct json_object *session)
 	tree_note(screen, "", "auth", text);
 }
 
-/* What is as configured needs no line of its own. */
+/* Lists only the options whose values do not come from the configuration files. */
 static void print_options(const struct screen *screen, struct json_object *session)
 {
 	const size_t count = length_of(session, "options");
@@ -170,7 +170,7 @@ static void print_options(const struct screen *screen, struct json_object *sessi
 	tree_note(screen, "", "options", text);
 }
 
-/* What only an iSCSI session has. */
+/* Prints the details that only iSCSI sessions have. */
 static void print_login(const struct screen *screen, struct json_object *session)
 {
 	char text[400];

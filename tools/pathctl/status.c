@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* status and reload. */
+/* The subcommands status and reload. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -40,7 +40,7 @@ static void print_counts(const struct screen *screen, struct json_object *counts
 	fprintf(screen->out, "clients   %lld\n", (long long)number_of(counts, "clients"));
 }
 
-/* @before: what stands between it and the sentence. */
+/* Prints @before and the time at which the problem began, if that is known. */
 static void print_since(const struct screen *screen, struct json_object *problem,
 			const char *before)
 {
@@ -59,7 +59,7 @@ static bool is_fence(struct json_object *problem)
 	return number_of(problem, "code") == EKEYREVOKED;
 }
 
-/* Who looks because nothing works must not have to read on. */
+/* If this node is fenced, print that first: it explains why nothing works. */
 static void print_fence(const struct screen *screen, struct json_object *problem)
 {
 	if (!is_fence(problem))
@@ -135,7 +135,10 @@ void status_print(const struct screen *screen, struct json_object *answer)
 
 /* ---- for monitoring ---- */
 
-/* Behind a bar monitoring expects numbers: a target's words must not hold one. */
+/*
+ * Monitoring systems expect performance data after a '|', so replace any '|' in the text, which may
+ * come from a target.
+ */
 static void print_first_problem(const struct screen *screen, struct json_object *answer)
 {
 	cleanup(freep) char *text = NULL;
@@ -177,7 +180,7 @@ static enum status run_check(struct context *context, const struct arguments *ar
 	struct json_object *answer = NULL;
 	enum status status;
 
-	/* Who asks gives up himself after a while, and then nobody hears why. */
+	/* Time out before the monitoring system does, or it would not get the reason. */
 	if (!arguments_value(arguments, "timeout"))
 		context->timeout_s = CHECK_TIMEOUT_S;
 	status = ask(context, "GetStatus", NULL, &answer);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What somebody needs to know who looks for a fault, in one text. */
+/* `pathctl support`: collects diagnostic information for a bug report into one text. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -15,9 +15,12 @@
 
 #include "context.h"
 
-#define COMMAND_LIMIT_MS 20000 /* one that waits for a dead disk must not hold up the others */
+#define COMMAND_LIMIT_MS 20000 /* so that a command stuck on a dead disk does not block the rest */
 
-/* For the shell. None may show a secret: keys of dm-crypt are in its tables, passwords in iscsid.conf. */
+/*
+ * Shell commands. None of them may print a secret: note that dm-crypt tables contain keys and that
+ * iscsid.conf contains passwords.
+ */
 static const char *const commands[] = {
 	"date; uname -a; cat /etc/os-release",
 	"pathctl --version",
@@ -56,7 +59,10 @@ static uint64_t now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/* `pathctl` is this program, and asks the same daemon, also where another one is installed. */
+/*
+ * In the shell, `pathctl` runs this executable with the same daemon socket, even if another pathctl
+ * is installed.
+ */
 static void run_shell(const struct context *context, const char *command, int output)
 {
 	static const char script[] = "pathctl() { \"$program\" \"$@\" --socket \"$socket\"; }; ";
@@ -72,7 +78,7 @@ static void run_shell(const struct context *context, const char *command, int ou
 	_exit(127);
 }
 
-/* Until it ends, or its time is over. Returns false then. */
+/* Copies the command's output until end of file. Returns false if the time limit expires first. */
 static bool copy_output(int from, FILE *out)
 {
 	const uint64_t end_ms = now_ms() + COMMAND_LIMIT_MS;
@@ -113,7 +119,7 @@ static void add(const struct context *context, const char *command)
 	} else if (copy_output(ends[0], out)) {
 		waitpid(child, NULL, 0);
 	} else {
-		/* It may hang in the kernel: nobody waits for its end. */
+		/* The command may be stuck in the kernel, so do not wait for it to exit. */
 		fprintf(out, "\nnot ended after %d s\n", COMMAND_LIMIT_MS / 1000);
 		kill(-child, SIGKILL);
 	}

@@ -14,25 +14,25 @@
 #include "table.h"
 #include "text.h"
 
-#define CHOSEN_MAX 32 /* columns of one --output */
+#define CHOSEN_MAX 32 /* maximum number of columns in --output */
 #define BETWEEN "  "
 
-/* What the state of a row says of it; the worst is shown first. */
+/* Derived from the "state" of a row. On a terminal, the worst rows are shown first. */
 enum health { HEALTH_OK, HEALTH_DEGRADED, HEALTH_FAILED };
 
-/* The columns that are shown, in their order. Not to be copied. */
+/* The columns to show, in order. Do not copy this struct: ->columns may point into ->fields. */
 struct choice {
 	const struct column *columns[CHOSEN_MAX];
-	size_t widths[CHOSEN_MAX]; /* of the widest cell or heading */
+	size_t widths[CHOSEN_MAX]; /* width of the widest cell or heading */
 	size_t count;
 	struct field {
 		struct column column;
 		char heading[40];
 		char member[40];
-	} fields[CHOSEN_MAX]; /* which the table has no column for */
+	} fields[CHOSEN_MAX]; /* JSON fields for which the table defines no column */
 };
 
-/* A command that prints a list may end when there is no memory for it. */
+/* Aborts if an allocation failed, which is acceptable for a command that only prints a list. */
 static void *must(void *memory)
 {
 	if (!memory)
@@ -40,9 +40,9 @@ static void *must(void *memory)
 	return memory;
 }
 
-/* ---- which columns ---- */
+/* ---- column selection ---- */
 
-/* As --output calls it: small letters, and '-' for blanks. */
+/* The name that --output uses: the heading in lower case, with '-' instead of spaces. */
 static void format_name(const struct column *column, char *out, size_t size)
 {
 	snprintf(out, size, "%s", column->heading);
@@ -69,7 +69,7 @@ static char heading_letter(char c)
 	return c >= 'a' && c <= 'z' ? (char)(c - 'a' + 'A') : c;
 }
 
-/* A column of the field's own; NULL: there is none of that name. */
+/* Builds a column in @field for the JSON field @name. Returns NULL if there is no such field. */
 static const struct column *find_field(const struct table *table, const char *name, size_t length,
 				       struct field *field)
 {
@@ -83,7 +83,7 @@ static const struct column *find_field(const struct table *table, const char *na
 	return &field->column;
 }
 
-/* @names: separated by commas. Returns the first that is not accepted, or NULL. */
+/* Selects the columns in the comma-separated @names. Returns the first rejected name, or NULL. */
 static const char *choose(const struct table *table, const char *names, struct choice *choice)
 {
 	for (;; names++) {
@@ -205,7 +205,7 @@ static bool is_number(const struct column *column)
 	return column->format == cell_number || column->format == cell_length;
 }
 
-/* Two blanks would look like the end of a column: one is left. */
+/* Removes leading, trailing and repeated spaces, because two spaces separate columns. */
 static void squeeze(char *text)
 {
 	char *out = text;
@@ -239,7 +239,7 @@ static char *format_cell(const struct column *column, const struct screen *scree
 
 /* ---- rows ---- */
 
-/* @words: separated by blanks; NULL: none */
+/* Whether @word is in the space-separated list @words, which may be NULL. */
 static bool is_among(const char *words, const char *word)
 {
 	const size_t length = strlen(word);
@@ -284,7 +284,7 @@ static void add_row(const struct table *table, const struct screen *screen, stru
 	}
 }
 
-/* On a terminal the worst come first. */
+/* With @worst_first, adds the failed rows first, then the degraded ones, then the rest. */
 static void add_rows(const struct table *table, const struct screen *screen,
 		     struct json_object *answer, bool worst_first, struct choice *choice,
 		     struct libscols_table *lines)
@@ -310,7 +310,7 @@ static size_t width_of(const struct choice *choice, struct libscols_table *lines
 	return width;
 }
 
-/* Leaves out what can be spared until the rest fits. */
+/* Hides optional columns, starting from the right, until the table fits. */
 static void fit(const struct choice *choice, struct libscols_table *lines, size_t room)
 {
 	for (size_t i = choice->count; i-- > 0 && width_of(choice, lines) > room;)
@@ -325,7 +325,10 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 
 	for (size_t i = 0; i < choice->count; i++) {
 		const struct column *column = choice->columns[i];
-		/* No line begins with blanks: who splits it at them would find an empty column. */
+		/*
+		 * Leading spaces would look like an empty first column to a script that splits the
+		 * line.
+		 */
 		int flags = is_number(column) && i > 0 ? SCOLS_FL_RIGHT : 0;
 
 		if (headings) {
@@ -335,7 +338,7 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 		must(scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
 	}
 	scols_table_enable_noheadings(lines, !headings);
-	scols_table_enable_noencoding(lines, true); /* cells are safe already */
+	scols_table_enable_noencoding(lines, true); /* format_cell() has sanitized the cells */
 	scols_table_enable_colors(lines, screen->colour);
 	scols_table_set_column_separator(lines, BETWEEN);
 	scols_table_set_termforce(lines, headings && room ? SCOLS_TERMFORCE_ALWAYS :
@@ -344,7 +347,7 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 	return lines;
 }
 
-/* @room: how wide it may be; 0: as it likes */
+/* Formats the table as a new string. A @max_width of 0 means no limit. */
 static char *render(const struct table *table, const struct screen *screen,
 		    struct json_object *answer, bool headings, size_t room)
 {

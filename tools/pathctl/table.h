@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Tables as descriptions: which columns they have, and where each of them comes from. On a terminal
- * they are as wide as it is, with what has failed first and in red. Everywhere else they are for
- * programs, too: one line for each row, in the daemon's order, at least two blanks between columns
- * and never two inside of one.
+ * Table output, driven by a description of the columns and of the JSON member that each one shows.
+ *
+ * On a terminal, a table is fitted to the terminal width, and failed rows come first, in red. Other
+ * output can be parsed by scripts: it has one line per row, in the daemon's order, with at least
+ * two spaces between columns and never two consecutive spaces within a cell.
  */
 #pragma once
 
@@ -17,67 +18,70 @@ struct screen;
 
 #define COLUMNS_MAX 12
 
-/** What becomes of a column where the terminal is too narrow. */
+/** What happens to a column if the terminal is too narrow. */
 enum column_room {
 	COLUMN_KEPT,
-	COLUMN_FOLDED, /* it takes several lines */
-	COLUMN_SPARE,  /* it is left out, the last one first */
+	COLUMN_FOLDED, /* wrapped over several lines */
+	COLUMN_SPARE,  /* omitted, starting with the rightmost */
 };
 
-/** A cell that is being written. */
+/** A cell that is being formatted. */
 struct cell {
 	const struct screen *screen;
 	struct json_object *row;
-	const char *member; /* of the column */
-	char text[1024];    /* empty at first; what stays empty is shown as "-" */
+	const char *member; /* the column's ->member */
+	char text[1024];    /* initially empty; printed as "-" if it stays empty */
 };
 
 struct column {
-	const char *heading; /* "IN FLIGHT"; --output calls it in-flight */
-	const char *member;  /* of a row; "stats.inflight" lies deeper */
-	void (*format)(struct cell *cell); /* NULL: the member is a text, shown as it is */
+	const char *heading; /* "IN FLIGHT", which --output calls in-flight */
+	const char *member;  /* member of a row; may be nested, as in "stats.inflight" */
+	void (*format)(struct cell *cell); /* NULL prints the member unchanged */
 	enum column_room room;
 };
 
 struct table {
-	const char *list;  /* the member of an answer that has the rows */
-	const char *type;  /* of the rows, in org.pathd.varlink: --output shows its fields, too */
-	const char *name;  /* the member of a row that --names shows; NULL: there is no --names */
-	const char *empty; /* said when there is no row; NULL: nothing */
-	/* Values of a row's member "state", with blanks between them; NULL: none. */
+	const char *list;  /* member of the reply that holds the rows */
+	const char *type;  /* Varlink type of the rows; --output also accepts its fields */
+	const char *name;  /* member that --names prints; NULL if there is no --names */
+	const char *empty; /* printed if there are no rows; may be NULL */
+	/*
+	 * Space-separated values of a row's "state" that mark it as failed or degraded; may be
+	 * NULL.
+	 */
 	const char *failed;
 	const char *degraded;
-	struct column columns[COLUMNS_MAX + 1]; /* the one without a heading ends them */
+	struct column columns[COLUMNS_MAX + 1]; /* terminated by a NULL heading */
 };
 
-/** --output, which every verb has that prints a table_print(). */
+/** The option --output, for every subcommand that calls table_print(). */
 #define TABLE_OPTIONS { "output", "COLUMN,...", "only these columns, or fields of --json", false }
 
 /**
- * table_choose - let --output choose the columns, before the daemon is asked for anything.
+ * table_choose - validate --output and select its columns. Call this before contacting the daemon.
  *
- * Returns STATUS_DONE, also when it was not given, else after it told the user what is allowed.
+ * Returns STATUS_DONE, also without --output, or STATUS_USAGE after printing the error.
  */
 enum status table_choose(struct context *context, const struct arguments *arguments,
 			 const struct table *table);
 
-/** table_print - the rows of @answer below their headings. */
+/** table_print - print the headings and the rows of @reply. */
 void table_print(const struct table *table, const struct screen *screen,
 		 struct json_object *answer);
 
 /**
- * table_rows - the same for a tree: no headings, one line for each row, in their order.
- * @indent: the columns of the terminal that the tree takes
+ * table_rows - format the rows of @reply for a tree: one line each, in order, without headings.
+ * @indent: the number of terminal columns that the tree's branches occupy
  *
- * Returns a new string.
+ * Returns a string that the caller frees.
  */
 char *table_rows(const struct table *table, const struct screen *screen, struct json_object *answer,
 		 size_t indent);
 
-/* ---- formats of cells ---- */
+/* ---- cell formatters ---- */
 
-void cell_number(struct cell *cell); /* to the right */
-void cell_length(struct cell *cell); /* how many elements a list has; to the right */
+void cell_number(struct cell *cell); /* right-aligned */
+void cell_length(struct cell *cell); /* length of an array; right-aligned */
 void cell_bytes(struct cell *cell);
 void cell_ago(struct cell *cell);
 void cell_yes(struct cell *cell); /* "yes" or "no" */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Trees: a prefix of lines before each row. */
+/* Tree output. Each line starts with a prefix that draws the branches of its ancestors. */
 #pragma once
 
 #include <stdbool.h>
@@ -7,21 +7,22 @@
 
 struct screen;
 
-/** tree_branch - the prefix, then the branch to a node: "├─ ", or "└─ " for the last. */
+/** tree_branch - print @prefix and the branch to a node: "├─ ", or "└─ " for the last child. */
 void tree_branch(const struct screen *screen, const char *prefix, bool last);
 
 /**
- * tree_rows - the next @count lines of @text as branches, of which the last one ends the node.
- * Returns what is left of @text. It must have that many.
+ * tree_rows - print the next @count lines of @text as the remaining children of a node.
+ *
+ * @text must have at least @count lines. Returns the rest of @text.
  */
 const char *tree_rows(const struct screen *screen, const char *prefix, const char *text,
 		      size_t count);
 
-/** tree_deeper - the prefix of what hangs below a node. @out: room for TREE_PREFIX_MAX. */
+/** tree_child_prefix - write the prefix for a node's children to @out (TREE_PREFIX_MAX bytes). */
 #define TREE_PREFIX_MAX 64
-#define TREE_INDENT 3 /* columns that a level takes */
+#define TREE_INDENT 3 /* terminal columns per level */
 void tree_deeper(const struct screen *screen, const char *prefix, bool last, char *out);
 
-/** tree_note - a line "│  label     text" of the node above, before its branches. */
+/** tree_note - print an attribute line "│  label     text" between a node and its children. */
 void tree_note(const struct screen *screen, const char *prefix, const char *label,
 	       const char *text);

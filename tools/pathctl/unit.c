@@ -15,7 +15,7 @@
 #define WITHIN_MS 30000
 #define WITHIN_MAX_MS 600000
 
-/* 10s, 500ms, 2m; without a unit seconds. */
+/* Parses --within, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
 static enum status give_within(struct context *context, const struct arguments *arguments,
 			       struct json_object *parameters)
 {
@@ -37,13 +37,15 @@ static enum status give_within(struct context *context, const struct arguments *
 		return misuse(context, "allowed: 100ms to 10m, as 10s", "--within %s: not accepted", text);
 	if (text)
 		give_number(parameters, "within_ms", ms);
-	/* The daemon says why it took too long: so its answer comes first. */
+	/*
+	 * Wait longer than the daemon does, because its reply explains why the operation timed out.
+	 */
 	if (context->timeout_s < (unsigned int)(ms / 1000 + 15))
 		context->timeout_s = (unsigned int)(ms / 1000 + 15);
 	return STATUS_DONE;
 }
 
-/* @name: the parameter for a word alone; else they are a target and a LUN. */
+/* A single positional argument is added as the parameter @name. Two are a target and a LUN. */
 static enum status give_unit(struct context *context, const struct arguments *arguments,
 			     const char *name, struct json_object *parameters)
 {
@@ -60,7 +62,7 @@ static enum status give_unit(struct context *context, const struct arguments *ar
 	return STATUS_DONE;
 }
 
-/* What a script opens next. */
+/* Prints the device node or NBD socket of the map, for a script to open. */
 static void print_node(const struct screen *screen, struct json_object *answer)
 {
 	struct json_object *map = member_of(answer, "map");

@@ -19,7 +19,7 @@
 
 struct client {
 	int fd;
-	int timeout_ms; /* of what is sent */
+	int timeout_ms; /* send timeout */
 	char *bytes;
 	size_t capacity;
 	size_t length;
@@ -46,7 +46,7 @@ static int too_late(int timeout_ms, struct fault *fault)
 			     "pathd did not answer within %d seconds", timeout_ms / 1000);
 }
 
-/* connect() waits for a place in the daemon's queue, as long as send() may take. */
+/* SO_SNDTIMEO limits send(), and also connect() while the daemon's listen backlog is full. */
 static void limit_waiting(int fd, int timeout_ms)
 {
 	const struct timeval timeout = { .tv_sec = timeout_ms / 1000,
@@ -115,7 +115,10 @@ int client_send(struct client *client, const char *method, struct json_object *p
 
 		if (count < 0 && errno == EINTR)
 			continue;
-		/* A daemon that turns us away says why before it closes: read that. */
+		/*
+		 * A daemon that rejects the connection sends an error before closing it. Let the
+		 * caller read that.
+		 */
 		if (count < 0 && errno == EPIPE)
 			break;
 		if (count < 0 && errno == EAGAIN) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Waiting for maps. The daemon is asked again and again, so it makes no difference whether it is there
- * yet, is the early one, or is started anew meanwhile.
+ * Waiting for maps. The daemon is polled, so it may start later, be the early-boot instance, or
+ * restart during the wait.
  */
 #include "wait.h"
 
@@ -17,8 +17,12 @@
 #include "varlink-client.h"
 
 #define PAUSE_MS 200
-#define ANSWER_MS 10000 /* at least, also beyond the limit: who is slow still says what is missing */
-#define DENIED_MS 5000  /* a daemon that starts gives its socket to the group a moment later */
+/*
+ * minimum wait for a reply, even past the deadline, so that a slow daemon can report what is
+ * missing
+ */
+#define ANSWER_MS 10000
+#define DENIED_MS 5000 /* a starting daemon needs a moment to give its group access to the socket */
 
 static int64_t now_ms(void)
 {
@@ -28,7 +32,10 @@ static int64_t now_ms(void)
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* The whole message, which may be an error; NULL: there is none, see @fault. */
+/*
+ * Calls ListVolumes. Returns the whole Varlink message, which may be an error reply, or NULL with
+ * the reason in @fault.
+ */
 static struct json_object *look(struct context *context, const char *map, int timeout_ms,
 				struct fault *fault)
 {
@@ -53,7 +60,7 @@ static bool is_ready(struct json_object *volume)
 	return strcmp(text_of(volume, "state"), "ready") == 0;
 }
 
-/* Would more time change nothing? */
+/* Whether waiting longer is pointless: all maps are ready, or the error is permanent. */
 static bool is_final(struct json_object *answer)
 {
 	struct json_object *parameters = member_of(answer, "parameters");
@@ -107,7 +114,7 @@ static enum status tell(struct context *context, struct json_object *answer, con
 enum status wait_for_volumes(struct context *context, const char *map)
 {
 	const int64_t deadline_ms = now_ms() + context->timeout_s * 1000LL;
-	int64_t let_in_ms = now_ms(); /* when we were not turned away last */
+	int64_t let_in_ms = now_ms(); /* last attempt that was not denied access */
 
 	for (;;) {
 		const int64_t left_ms = deadline_ms - now_ms();

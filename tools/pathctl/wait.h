@@ -4,7 +4,9 @@
 #include "command.h"
 
 /**
- * wait_for_volumes - until they can be opened, or --timeout is over; then it tells which cannot, and why.
- * @map: NULL: all that are bound
+ * wait_for_volumes - wait until maps can be opened, or until --timeout expires.
+ * @map: the map to wait for, or NULL for all maps that were added with `pathctl bind add`
+ *
+ * After a timeout, prints which maps are missing and why.
  */
 enum status wait_for_volumes(struct context *context, const char *map);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Before a cable is pulled or a storage host is switched off: what would become of the maps? */
+/*
+ * `pathctl what-if`: shows how the maps would be affected if a portal, a network interface or a
+ * storage host went down.
+ */
 #include <json-c/json.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,15 +18,15 @@
 
 #define SESSIONS_MAX 8192
 
-/* ---- what is left ---- */
+/* ---- remaining paths ---- */
 
-/* One that stands by takes over when its controller does. */
+/* A standby path is included, because it becomes usable when its controller takes over. */
 static bool carries(struct json_object *path)
 {
 	return flag_of(path, "usable") || strcmp(text_of(path, "state"), "standby") == 0;
 }
 
-/* Of a port of another transport, its name. */
+/* Returns the portal or, for transports other than iSCSI, the name of the target port. */
 static const char *way_of(struct json_object *path)
 {
 	const char *portal = text_of(path, "portal");
@@ -31,7 +34,7 @@ static const char *way_of(struct json_object *path)
 	return *portal ? portal : text_of(path, "target");
 }
 
-/* The paths from @first on that belong to the same map; returns the one after them. */
+/* Evaluates the map whose paths start at @first. Returns the index after its last path. */
 static size_t judge_map(struct json_object *answer, size_t first,
 			bool (*ends)(const void *owner, struct json_object *path),
 			const void *owner, struct json_object *maps)
@@ -134,9 +137,9 @@ void what_if_print(const struct screen *screen, struct json_object *answer)
 			calm < maps ? "more " : "", calm == 1 ? "" : "s");
 }
 
-/* ---- which sessions ---- */
+/* ---- session selection ---- */
 
-/* Without the port, and without brackets. */
+/* Compares @host with the address in @portal, ignoring the port and any brackets. */
 static bool is_host_of(const char *host, const char *portal)
 {
 	const char *colon = strrchr(portal, ':');
@@ -163,7 +166,7 @@ static bool leaves_by_nic(struct json_object *session, const char *name)
 	return interface[0] && interface_needs(interface, name);
 }
 
-/* A storage host by an address or a target of it; of other transports, an adapter of this one. */
+/* @name is an address or target of a storage host or, for other transports, a local adapter. */
 static bool goes_to_host(struct json_object *session, const char *name)
 {
 	return is_host_of(name, text_of(session, "portal")) ||
@@ -174,7 +177,7 @@ static bool goes_to_host(struct json_object *session, const char *name)
 
 struct ending {
 	size_t count;
-	bool sessions[SESSIONS_MAX]; /* by number */
+	bool sessions[SESSIONS_MAX]; /* indexed by session ID */
 };
 
 static bool session_ends(const void *owner, struct json_object *path)

@@ -7,12 +7,13 @@ struct json_object;
 struct screen;
 
 /**
- * what_if_judge - what becomes of the maps without some of the sessions.
- * @paths: the answer to ListPaths
- * @ends: does the path's session end?
+ * what_if_evaluate - determine how the loss of some sessions would affect the maps.
+ * @paths: a ListPaths reply
+ * @is_lost: returns true if the path's session would be lost
  *
- * Returns a new object: "maps", those that lose paths, each with "map", "loses" (all, redundancy or
- * some), "paths" that can carry I/O now, and "paths_left".
+ * Returns a new object whose array "maps" lists the maps that would lose paths. Each entry has
+ * "map", "loses" (all, redundancy or some), "paths" (those that can handle I/O now) and
+ * "paths_left".
  */
 struct json_object *what_if_judge(struct json_object *paths,
 				  bool (*ends)(const void *owner, struct json_object *path),

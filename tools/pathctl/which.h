@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which sessions a verb is about. */
+/* Command-line arguments that select the sessions that a subcommand applies to. */
 #pragma once
 
 #include "command.h"
@@ -14,9 +14,13 @@ struct json_object;
 		"all", NULL, "all sessions", false                           \
 	}
 
-/** which_give - target, portal, session, everything; refused when none is given. */
+/**
+ * session_selector_add - add TARGET, --portal, --session or --all to @parameters.
+ *
+ * It is a usage error if none of them was given.
+ */
 enum status which_give(struct context *context, const struct arguments *arguments,
 		       struct json_object *parameters);
 
-/** session_give - the word @index as member session. */
+/** session_selector_add_id - parse @text and add it as "session". Does nothing if @text is NULL. */
 enum status session_give(struct context *context, const char *text, struct json_object *parameters);

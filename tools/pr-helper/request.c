@@ -19,7 +19,7 @@
 #define INVALID_FIELD_IN_CDB 0x052400
 #define INVALID_FIELD_IN_PARAMETERS 0x052600
 
-/* Byte 20 of the parameter list. */
+/* Flags in byte 20 of the parameter list. */
 #define SPEC_I_PT 0x08
 #define ALL_TG_PT 0x04
 #define APTPL 0x01
@@ -41,7 +41,7 @@ void pr_reply_sense(struct pr_reply *reply, uint32_t code)
 	memset(reply->sense, 0, sizeof(reply->sense));
 	reply->sense[0] = 0x70; /* current error, fixed format */
 	reply->sense[2] = (uint8_t)(code >> 16);
-	reply->sense[7] = 10; /* bytes that follow */
+	reply->sense[7] = 10; /* additional sense length */
 	reply->sense[12] = (uint8_t)(code >> 8);
 	reply->sense[13] = (uint8_t)code;
 }
@@ -83,7 +83,7 @@ int pr_out_decode(const uint8_t cdb[PR_CDB_BYTES], const uint8_t *parameters, si
 		sense = INVALID_FIELD_IN_CDB;
 	else if (length != SCSI_PR_OUT_BYTES)
 		sense = PARAMETER_LIST_LENGTH;
-	/* The capabilities say that there is none of these. */
+	/* Our REPORT CAPABILITIES reply advertises none of these features. */
 	else if (parameters[20] & (SPEC_I_PT | ALL_TG_PT | APTPL))
 		sense = INVALID_FIELD_IN_PARAMETERS;
 	if (sense) {
@@ -128,7 +128,7 @@ void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size
 		}
 	}
 	put_be32(reply->data, (uint32_t)number_of(reservation, "generation"));
-	/* Of all keys, also of those there was no room for. */
+	/* ADDITIONAL LENGTH covers all keys, including those that did not fit. */
 	put_be32(reply->data + 4, (uint32_t)length - 8);
 	finish(reply, length, room);
 }
@@ -158,7 +158,7 @@ void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t l
 	put_be16(reply->data, 8);
 	if (can.type_mask_valid) {
 		reply->data[3] = 0x80;
-		/* The types that all paths may write with: 5 to 7 and 8. */
+		/* Advertise only types 5 to 8, with which all registered paths can write. */
 		reply->data[4] = can.types & 0xe0;
 		reply->data[5] = can.types >> 8 & 0x01;
 	}

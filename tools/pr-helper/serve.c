@@ -17,13 +17,13 @@
 #include "request.h"
 
 #define TIMEOUT_MS 60000 /* as long as guests wait for a command */
-#define DEVICES_MAX 4    /* descriptors looked at in one message; one is right */
+#define DEVICES_MAX 4    /* descriptors received per message; only one is valid */
 
 struct request {
 	uint8_t cdb[PR_CDB_BYTES];
 	uint8_t parameters[PR_DATA_MAX];
-	size_t length; /* of the parameter list, or room for the answer */
-	int device;    /* -1: none came */
+	size_t length; /* parameter list length or allocation length */
+	int device;    /* -1 if no descriptor was received */
 };
 
 /* ---- bytes and descriptors ---- */
@@ -53,7 +53,7 @@ static int take_descriptors(struct msghdr *message, int *device)
 	return message->msg_flags & MSG_CTRUNC ? -EPROTO : result;
 }
 
-/* Returns 0; -ENOTCONN when the other side hung up before the first byte. */
+/* Returns 0 or a negative errno: -ENOTCONN if the peer disconnected before the first byte. */
 static int read_all(int connection, void *bytes, size_t length, int *device)
 {
 	size_t done = 0;
@@ -211,7 +211,7 @@ static int serve_one(int connection, FILE *errors)
 	return result;
 }
 
-/* Both sides say which features they have; there are none. */
+/* Both sides send their feature flags. This helper supports no features. */
 static int greet(int connection)
 {
 	static const uint8_t none[4];

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One connection of QEMU's, from its greeting to its end. */
+/* Serves one connection from QEMU, from the handshake until it is closed. */
 #pragma once
 
 #include <stdio.h>
 
 /**
- * pr_serve - answer until the other side hangs up.
- * @errors: what was refused, and why: QEMU gets SCSI codes only
+ * pr_serve - respond to requests until the peer disconnects.
+ * @errors: receives the reason for each failed request, because QEMU only gets SCSI codes
  *
- * Returns 0, or a negative errno: -EPROTO after bytes that are not this protocol.
+ * Returns 0 or a negative errno: -EPROTO if the peer violates the protocol.
  */
 int pr_serve(int connection, FILE *errors);

@@ -8,7 +8,7 @@
 #include "pathd/scsi-sense.h"
 
 #define TIMEOUT_MS 10000
-#define ATTEMPTS 4 /* unit attentions may be queued */
+#define ATTEMPTS 4 /* several unit attentions may be pending */
 
 int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault)
 {

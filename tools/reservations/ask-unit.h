@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* PERSISTENT RESERVE IN to a device itself, for what the daemon does not tell. Blocks. */
+/* Sends PERSISTENT RESERVE IN directly to a device, for data that the daemon does not provide. */
 #pragma once
 
 #include <stddef.h>
@@ -10,9 +10,10 @@
 #include "pathd/scsi-reserve.h"
 
 /**
- * ask_unit - @data: SCSI_PR_IN_MAX bytes.
+ * ask_unit - send PERSISTENT RESERVE IN to the device @fd with SG_IO. Blocks.
+ * @data: a buffer of SCSI_PR_IN_MAX bytes
  *
- * Returns how many came, or a negative errno in @fault: -EOPNOTSUPP when the unit does not know the
- * service action, -EBADE on a reservation conflict.
+ * Returns the number of bytes received, or a negative errno in @fault: -EOPNOTSUPP if the LUN does
+ * not support the service action, -EBADE for a reservation conflict.
  */
 int ask_unit(int fd, enum scsi_pr_in action, uint8_t *data, struct fault *fault);

@@ -33,7 +33,7 @@ const char *pathd_socket(void)
 	return path && *path ? path : "/run/pathd/pathd.sock";
 }
 
-/* Errors of the interface that carry no code of their own. */
+/* Converts a Varlink error to an errno. The errors in the table have no "code" parameter. */
 static int error_code(const char *error, struct json_object *parameters)
 {
 	static const struct {
@@ -107,14 +107,17 @@ static int fault_of(struct json_object *answered, struct fault *fault)
 			 *what ? ": " : "", text_of(answered, "reason"));
 }
 
-/* Keys that were read show that this node has none: that is an answer, too. */
+/* Whether the keys were read. These errors only mean that this node has no valid key among them. */
 static bool was_read(int result)
 {
 	return result == 0 || result == -ENOKEY || result == -EKEYREVOKED ||
 	       result == -EKEYREJECTED;
 }
 
-/* That this node has no key on one unit, or that it is not ours, hides nothing worse about another. */
+/*
+ * Ranks errors, so that a missing key or a LUN of another cluster does not hide a more serious
+ * error on another LUN.
+ */
 static unsigned int gravity_of(int result)
 {
 	if (result == 0)
@@ -122,7 +125,7 @@ static unsigned int gravity_of(int result)
 	return !was_read(result) ? 3 : result == -EKEYREJECTED ? 1 : 2;
 }
 
-/* Names the maps after the first one that ended in the same way. */
+/* Appends the names of the maps after @first that failed with the same error. */
 static void name_others(struct json_object *answer, size_t first, struct fault *fault)
 {
 	const char *before = "; the same with ";
@@ -190,7 +193,10 @@ int reservation_read(const char *socket, const char *map, int timeout_ms,
 	if (pathd_ask(socket, "ListReservations", parameters, timeout_ms, &answer, fault) < 0)
 		return fault->code;
 	first = element_of(answer, "reservations", 0);
-	/* What was not read is absent or empty, which is not "none". */
+	/*
+	 * These members are absent or empty if the LUN was not read, which differs from type
+	 * "none".
+	 */
 	if (!has(first, "generation") || !*text_of(first, "type"))
 		return fault_set(fault, -ENODATA, "%s: it cannot be read now", map);
 	*reservation = json_object_get(first);

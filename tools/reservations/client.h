@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Persistent reservations as the daemon's interface gives them, for programs that speak another
- * language to their own callers: the fence agent, mpathpersist, QEMU's helper. Blocks, up to a
- * timeout. Source: org.pathd.varlink, ListReservations and ChangeReservation.
+ * A client for the daemon's persistent reservation methods, used by the programs that offer another
+ * interface to their callers: the fence agent, mpathpersist and the QEMU helper. All calls block,
+ * with a timeout.
+ * Source: org.pathd.varlink, ListReservations and ChangeReservation.
  */
 #pragma once
 
@@ -15,55 +16,58 @@
 
 struct json_object;
 
-/** Where the daemon listens: $PATHD_SOCKET, or /run/pathd/pathd.sock. */
+/** Return the path of the daemon's socket: $PATHD_SOCKET, or /run/pathd/pathd.sock. */
 const char *pathd_socket(void);
 
 /**
- * pathd_ask - one call on a connection of its own.
- * @method: without the interface; @parameters: consumed, may be NULL
+ * pathd_call - connect to the daemon, call one method and disconnect.
+ * @method: the name without the interface
+ * @parameters: consumed; may be NULL
  *
- * Returns 0 and *answer, put by the caller; or a negative errno in @fault: the daemon's own, or
- * that of the connection.
+ * Returns 0 and sets *reply, which the caller releases with json_object_put(). Otherwise returns a
+ * negative errno in @fault, from the daemon's reply or from the connection.
  */
 int pathd_ask(const char *socket, const char *method, struct json_object *parameters,
 	      int timeout_ms, struct json_object **answer, struct fault *fault);
 
 struct reservation_change {
-	const char *action; /* as ChangeReservation takes it */
-	const char *map;    /* NULL: all protected ones */
-	uint16_t node;      /* 0: none */
-	uint64_t key;       /* 0: none */
-	const char *type;   /* NULL: none */
+	const char *action; /* an action of ChangeReservation */
+	const char *map;    /* NULL for all maps that use reservations */
+	uint16_t node;      /* 0 if unused */
+	uint64_t key;       /* 0 if unused */
+	const char *type;   /* NULL if unused */
 	bool force;
 };
 
 /**
- * reservation_change - carry it out.
+ * reservation_change - call ChangeReservation and combine the results of all maps.
  *
- * Returns 0 when it succeeded on every map, and there was one; else the first of the worst errors, as
- * in dsm-reservation.h, with the names of all maps that have it.
+ * Returns 0 if there was at least one map and the change succeeded on every map. Otherwise returns
+ * the most severe error (the first one, if there is a tie); see dsm-reservation.h for the codes.
+ * The text in @fault names all maps that failed with that error.
  */
 int reservation_change(const char *socket, const struct reservation_change *change, int timeout_ms,
 		       struct fault *fault);
 
 /**
- * reservation_read - keys and reservation of one unit, read anew, as ListReservations gives them.
+ * reservation_read - reread the keys and the reservation from the LUN of @map.
  *
- * Returns 0 and *reservation, put by the caller; -ENODATA when the unit cannot be read.
+ * Returns 0 and sets *reservation to an entry of ListReservations, which the caller releases with
+ * json_object_put(). Returns -ENODATA if the LUN cannot be read.
  */
 int reservation_read(const char *socket, const char *map, int timeout_ms,
 		     struct json_object **reservation, struct fault *fault);
 
-/** own_key - what this node registers; -ENOKEY while its ids are not set. */
+/** own_key - get this node's reservation key. Returns -ENOKEY if its IDs are not set. */
 int own_key(const char *socket, int timeout_ms, uint64_t *key, struct fault *fault);
 
 #define MAP_NAME_SIZE 256
 
 /**
- * map_of_device - the map that is the block device @device.
+ * map_of_device - get the name of the map whose block device is @device.
  * @name: at least MAP_NAME_SIZE bytes
  *
- * Returns 0, or -ENODEV: it is none of pathd's.
+ * Returns 0, or -ENODEV if the device is not a map of pathd.
  */
 int map_of_device(const char *socket, dev_t device, int timeout_ms, char *name,
 		  struct fault *fault);

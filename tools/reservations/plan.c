@@ -20,7 +20,9 @@ static int plan_register(const struct pr_out *out, uint64_t own, struct reservat
 	if (out->action == SCSI_PR_REGISTER && wrong)
 		return fault_set(fault, -EBADE, "0x%" PRIx64 " is not the registered key",
 				 out->key);
-	/* Never "unfence": whoever was fenced would let himself in again. */
+	/*
+	 * Never use "unfence" here, or a fenced node could restore its own access by registering.
+	 */
 	change->action = out->service_key ? "join" : "leave";
 	return 0;
 }
@@ -68,7 +70,10 @@ int reservation_plan(const struct pr_out *out, uint64_t own, struct reservation_
 			change->type = scsi_pr_type_name((enum scsi_pr_type)out->type);
 		return 0;
 	case SCSI_PR_CLEAR:
-		/* This command has no other meaning than to throw all nodes out. */
+		/*
+		 * The only purpose of CLEAR is to remove the keys of all nodes, so it implies
+		 * force.
+		 */
 		change->action = "clear";
 		change->force = true;
 		return 0;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * PERSISTENT RESERVE OUT of somebody else as a change of pathd's. A node has one key on all its
- * paths, which pathd makes: others may use it, not invent one.
+ * Translates another program's PERSISTENT RESERVE OUT command into a ChangeReservation request. A
+ * node has one key on all of its paths, and pathd generates that key. Other programs may use it,
+ * but cannot choose a different one.
  */
 #pragma once
 
@@ -15,16 +16,18 @@ struct reservation_change;
 
 struct pr_out {
 	enum scsi_pr_out action;
-	unsigned int type;    /* as in the command block; 0 .. 15 */
+	unsigned int type;    /* as in the CDB; 0 .. 15 */
 	uint64_t key;         /* RESERVATION KEY */
 	uint64_t service_key; /* SERVICE ACTION RESERVATION KEY */
 };
 
 /**
- * reservation_plan - what @out comes to on this node, whose key is @own.
- * @change: its map is left as it is
+ * reservation_plan - translate the command @out into @change.
+ * @own: this node's reservation key
+ * @change: its ->map is not modified
  *
- * Returns 0; -EBADE: the unit would answer RESERVATION CONFLICT; -EINVAL: pathd cannot do that.
+ * Returns 0, -EBADE if the LUN would return RESERVATION CONFLICT, or -EINVAL if pathd does not
+ * support the request.
  */
 int reservation_plan(const struct pr_out *out, uint64_t own, struct reservation_change *change,
 		     struct fault *fault);
