@@ -37,13 +37,16 @@ int early_configure(struct config *config, struct fault *fault)
 	daemon->plane = CONFIG_PLANE_KERNEL;
 	daemon->adopt = CONFIG_ADOPT_OURS;
 	daemon->neighbours = false;
-	/* The firmware's comes before; whoever starts it says which counts. */
+	/*
+	 * The firmware's initiator name takes precedence. The script that starts this instance sets
+	 * the name.
+	 */
 	config->initiator.name[0] = '\0';
-	/* Files that may not be there yet. */
+	/* The secret files may not be available yet. */
 	config->chap.discovery_user[0] = '\0';
 	config->chap.discovery_secret_file[0] = '\0';
 	config->chap.target_secret_file[0] = '\0';
-	/* It cannot know whether this node was fenced. */
+	/* The early-boot instance cannot know whether this node has been fenced. */
 	config->reservation.use = false;
 	config->reservation.ids_from = CONFIG_IDS_STATIC;
 	if (config->wishes)
@@ -52,8 +55,8 @@ int early_configure(struct config *config, struct fault *fault)
 }
 
 /*
- * An initramfs has no machine id. Without serial numbers the ISIDs are those of all such hosts, which have
- * other names.
+ * An initramfs has no machine ID. Hosts without serial numbers all use the same fixed value and so
+ * get the same ISIDs, which is harmless because their initiator names differ.
  */
 int early_open_store(const char *state_dir, struct store **out, struct fault *fault)
 {

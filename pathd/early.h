@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The early daemon (pathd --early): it makes the maps that the system needs before it has a state folder,
- * in the initramfs and after it, and the next daemon takes over. It keeps what it is told below the run
- * folder.
+ * The early-boot instance (pathd --early). It creates the maps that the system needs before the
+ * state directory is available, both in the initramfs and afterwards, until the regular daemon
+ * takes over. It keeps its state below the run directory.
  */
 #pragma once
 
@@ -13,18 +13,24 @@ struct fault;
 struct secret_key;
 struct store;
 
-/** early_configure - of what the files say it keeps how sessions and maps are. Returns 0 or -ENAMETOOLONG. */
+/**
+ * early_configure - reduce @config to the session and map settings that apply during early boot.
+ *
+ * Returns 0 or -ENAMETOOLONG.
+ */
 int early_configure(struct config *config, struct fault *fault);
 
-/** early_open_store - as store_open(); its ISIDs are the same at each boot. */
+/** early_open_store - like store_open(), but yields the same ISIDs at every boot. */
 int early_open_store(const char *state_dir, struct store **out, struct fault *fault);
 
-/** early_has_state - has one run in this boot, and nobody taken over yet? */
+/** early_has_state - return whether an early-boot instance has left state to be taken over. */
 bool early_has_state(const char *run_dir);
 
 /**
- * early_bequeath - its logins go to the state folder that is open as @store and @key, and its own ends. It
- * must not run any more. Blocks.
+ * early_import_state - import the early-boot instance's logins, then delete its state directory.
+ * @store, @key: the open state directory that receives the logins
+ *
+ * The early-boot instance must have exited. Blocks.
  */
 int early_bequeath(const char *run_dir, struct store *store, const struct secret_key *key,
 		   struct fault *fault);

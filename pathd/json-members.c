@@ -56,7 +56,10 @@ void put_flag(struct json_object *object, const char *name, bool flag)
 
 void put(struct json_object *object, const char *name, struct json_object *value)
 {
-	/* Answers about a thousand sessions have many members: no look-up, no copy of the name. */
+	/*
+	 * Replies about a thousand sessions have many members, so skip the lookup and the name
+	 * copy.
+	 */
 	if (json_object_object_add_ex(object, name, value, MEMBER_FLAGS) < 0)
 		json_object_put(value);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Members of JSON objects. With these every object of the daemon tells of itself, by the names and
- * types of org.pathd.varlink, and control makes its answers. Names are constants, and new in their
- * object: neither copied nor looked up.
+ * Helpers that add members to JSON objects. The daemon's objects use them to describe themselves
+ * with the names and types of org.pathd.varlink, and control/ uses them to build replies. A member
+ * name must be a string constant that is not in the object yet: it is neither copied nor looked up.
  */
 #pragma once
 
@@ -12,21 +12,23 @@
 struct json_object;
 
 /**
- * put_text - a member. What a target sent is not trusted: bytes that are not UTF-8 and control
- * characters become '?'. NULL becomes "".
+ * put_text - add a string member.
+ *
+ * Text from a target is untrusted, so invalid UTF-8 and control characters are replaced by '?'.
+ * NULL becomes "".
  */
 void put_text(struct json_object *object, const char *name, const char *text);
 
-/** put_text_if - as put_text(); NULL and "" add nothing. */
+/** put_text_if - like put_text(), but add nothing for NULL or "". */
 void put_text_if(struct json_object *object, const char *name, const char *text);
 
-/** put_word - one of the manager's words, as Varlink can name it: `-` becomes `_`; 31 bytes at most. */
+/** put_enum - add a keyword as a Varlink enum value: `-` becomes `_`. At most 31 bytes. */
 void put_word(struct json_object *object, const char *name, const char *word);
 
-/** put_number - values beyond INT64_MAX become INT64_MAX. */
+/** put_number - add an integer member, clamped to INT64_MAX. */
 void put_number(struct json_object *object, const char *name, uint64_t number);
 
 void put_flag(struct json_object *object, const char *name, bool flag);
 
-/** put - @value is consumed. */
+/** put - add a member. Takes ownership of @value. */
 void put(struct json_object *object, const char *name, struct json_object *value);

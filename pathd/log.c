@@ -22,28 +22,32 @@
 
 #define LINE_MAX_BYTES 1024
 #define DATAGRAM_MAX_BYTES 4096 /* our limit: a line and its fields */
-#define PATIENCE_MS 20  /* our limit: for the disk of a log file; once it took longer, none */
+/* our limit: wait for a log file write; after one timeout, never wait again */
+#define PATIENCE_MS 20
 #ifndef JOURNAL_SOCKET
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 #endif
-#define LAST_WORDS_S 1  /* our limit: for it at the end */
+#define LAST_WORDS_S 1  /* our limit: wait for the writer thread at exit */
 
-/* The one global of the daemon: standard error is one, too. */
+/* The daemon's only global state, because standard error is global too. */
 static struct {
 	atomic_int level;
 	atomic_bool journal;
-	atomic_int socket; /* for lines with fields; -1: the journal does not read, or there is none */
-	atomic_uint lost; /* lines that nobody took and that were not told yet */
-	atomic_int fd;    /* standard error, also opened anew, or a pipe to the thread that writes there */
+	atomic_int socket; /* for lines with fields; -1: not logging to the journal, or no socket */
+	atomic_uint lost; /* dropped lines that have not been reported yet */
+	atomic_int fd;    /* standard error, its reopened copy, or a pipe to the writer thread */
 	atomic_bool has_writer;
-	int written;      /* eventfd: that thread has written something; valid where there is one */
+	int written;      /* eventfd that the writer thread signals; valid if ->has_writer */
 	atomic_bool patient;
 	pthread_t writer;
 } output = { .level = LOG_LEVEL_INFO, .fd = STDERR_FILENO, .socket = -1, .patient = true };
 
-/* ---- nobody waits for whoever reads: that may be for a disk that waits for us ---- */
+/* ---- non-blocking output: the reader may be waiting for a disk that is waiting for pathd ---- */
 
-/* False: it would have to wait. What fails otherwise is not lost by waiting for nobody. */
+/*
+ * Write without blocking. Returns false only if the write would block. Other errors are not counted
+ * as dropped lines.
+ */
 static bool put(int fd, const char *text, size_t length)
 {
 	struct pollfd room = { .fd = fd, .events = POLLOUT };
@@ -52,7 +56,7 @@ static bool put(int fd, const char *text, size_t length)
 		return true;
 	if (errno != ENOTSOCK)
 		return errno != EAGAIN;
-	/* Only one that log_start() opened, or made, is sure not to wait. */
+	/* Poll first: only descriptors that log_start() opened are known to be non-blocking. */
 	if (poll(&room, 1, 0) == 0)
 		return false;
 	return write(fd, text, length) >= 0 || errno != EAGAIN;
@@ -67,8 +71,9 @@ void log_signal(const char *text)
 }
 
 /*
- * A pipe that has room may have none by the time that we write: other threads log, too. O_NONBLOCK
- * would count for all who share it with us; so it is opened anew, and the flag is ours alone.
+ * A pipe can fill up between poll() and write(), because other threads log too. O_NONBLOCK would
+ * affect every process that shares the open file description, so reopen standard error to get a
+ * private one.
  */
 static bool open_anew(void)
 {
@@ -79,7 +84,10 @@ static bool open_anew(void)
 	return fd >= 0;
 }
 
-/* A file cannot be asked whether it has room: its disk may hang for as long as a path is lost. */
+/*
+ * The writer thread. A write to a regular file cannot be made non-blocking, and its disk may hang
+ * for as long as a path is down.
+ */
 static void *write_file(void *argument)
 {
 	const int from = (int)(intptr_t)argument;
@@ -87,7 +95,7 @@ static void *write_file(void *argument)
 	ssize_t length;
 
 	while ((length = read(from, bytes, sizeof(bytes))) > 0) {
-		/* Where that fails, there is nowhere left to say so. */
+		/* A write error cannot be reported anywhere. */
 		length = write(STDERR_FILENO, bytes, (size_t)length);
 		eventfd_write(output.written, 1);
 	}
@@ -123,7 +131,10 @@ static void start_writer(void)
 	close(ends[1]);
 }
 
-/* So that a line is there when what it tells of has an answer, as long as the disk is well. */
+/*
+ * Wait briefly for the writer thread. While the disk is healthy, a line is then in the file before
+ * a client gets the reply for the logged operation.
+ */
 static void await_writer(void)
 {
 	struct pollfd written = { .fd = output.written, .events = POLLIN };
@@ -143,7 +154,10 @@ void log_stop(void)
 
 	if (atomic_load(&output.fd) == STDERR_FILENO)
 		return;
-	/* Not closed: another thread may be about to write there. */
+	/*
+	 * Redirect the descriptor instead of closing it: another thread may be about to write to
+	 * it.
+	 */
 	dup2(STDERR_FILENO, atomic_exchange(&output.fd, STDERR_FILENO));
 	if (!atomic_exchange(&output.has_writer, false))
 		return;
@@ -155,7 +169,7 @@ void log_stop(void)
 
 /* ---- lines ---- */
 
-/* systemd sets JOURNAL_STREAM to device:inode of the standard error it gave us. */
+/* systemd sets JOURNAL_STREAM to the device:inode of the standard error that it provides. */
 static bool stderr_is_journal(void)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
@@ -179,7 +193,7 @@ void log_start(enum log_level level)
 	if (atomic_load(&output.fd) != STDERR_FILENO || fstat(STDERR_FILENO, &status) < 0 ||
 	    S_ISSOCK(status.st_mode))
 		return;
-	/* Who is not root may not open a pipe that root has made. */
+	/* Reopening can fail, because a non-root user may not open a pipe that root created. */
 	if (S_ISREG(status.st_mode) || !open_anew())
 		start_writer();
 }
@@ -196,7 +210,7 @@ static int begin(char line[LINE_MAX_BYTES], enum log_level level)
 	return snprintf(line, LINE_MAX_BYTES, "pathd: ");
 }
 
-/* What was lost is told in its place, as soon as somebody reads again. */
+/* Report the number of dropped lines, if any. Returns false if the output is still blocked. */
 static bool tell_lost(int fd)
 {
 	const unsigned int lost = atomic_exchange(&output.lost, 0);
@@ -233,7 +247,10 @@ void log_line(enum log_level level, const char *format, ...)
 	va_end(arguments);
 	if (text_length < 0)
 		return;
-	/* What a target said may be in the text: it must not forge a line, nor command a terminal. */
+	/*
+	 * The text may contain data from a target, which must not forge lines or control a
+	 * terminal.
+	 */
 	utf8_clean(line + length);
 	length += (int)strlen(line + length);
 	line[length++] = '\n';
@@ -244,9 +261,9 @@ void log_line(enum log_level level, const char *format, ...)
 	errno = saved_errno;
 }
 
-/* ---- lines with fields: the journal's own protocol, see systemd's JOURNAL_NATIVE_PROTOCOL ---- */
+/* ---- lines with fields; see systemd's JOURNAL_NATIVE_PROTOCOL ---- */
 
-/* A field that has no room is left out: the line matters more. */
+/* A field that does not fit is omitted, because the message matters more. */
 static size_t add_field(char *bytes, size_t length, const char *name, const char *value)
 {
 	char *field = bytes + length;
@@ -255,13 +272,13 @@ static size_t add_field(char *bytes, size_t length, const char *name, const char
 
 	if (needed < 0 || (size_t)needed + 1 >= room)
 		return length;
-	utf8_clean(field); /* so it has no newline, and the simple form does */
+	utf8_clean(field); /* removes newlines, so the simple NAME=value form is sufficient */
 	length += strlen(field);
 	bytes[length++] = '\n';
 	return length;
 }
 
-/* False: nobody is there; then the line goes the way of all others. */
+/* Returns false if the journal is unavailable. The caller then logs a plain line. */
 static bool send_fields(enum log_level level, const struct log_field *fields, size_t count,
 			const char *text)
 {

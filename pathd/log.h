@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The daemon's journal lines, on standard error: with `<priority>` in front when systemd reads
- * them, plain for people. Changes, not polls; never a secret. Any thread may log, and none waits
- * for whoever reads: what finds no room is lost and counted, and the next line that finds some tells.
+ * Logging to standard error. Lines have a `<priority>` prefix if the journal reads them, and are
+ * plain text otherwise. Log state changes rather than polls, and never log a secret.
+ *
+ * Any thread may log, and none blocks on a slow reader. Lines that do not fit in the buffer are
+ * dropped and counted, and the count is logged before the next line that fits.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/** As syslog(3) numbers them; config_log_level has the same numbers. */
+/** The values of syslog(3). enum config_log_level uses the same numbers. */
 enum log_level {
 	LOG_LEVEL_ERROR = 3,
 	LOG_LEVEL_WARNING = 4,
@@ -19,29 +21,31 @@ enum log_level {
 };
 
 /**
- * log_start - what is less important than @level is dropped. Looks at JOURNAL_STREAM. A pipe or
- * terminal that is standard error is opened anew; where it is a file, a thread writes it from now on.
+ * log_start - start logging, and discard messages that are less severe than @level.
+ *
+ * Uses JOURNAL_STREAM to detect the journal. If standard error is a pipe or terminal, it is
+ * reopened as non-blocking. If it is a regular file, a thread writes to it from now on.
  */
 void log_start(enum log_level level);
 
-/** log_stop - before the process ends: what that thread still has goes out, if it can soon. */
+/** log_stop - before exit, wait briefly for the writer thread to flush its remaining lines. */
 void log_stop(void);
 
-/** log_signal - from a signal handler: @text, a whole line with its newline, as it is. */
+/** log_signal - write @text, a complete line with its newline, from a signal handler. */
 void log_signal(const char *text);
 
-/** Is a line of @level shown? For callers whose arguments cost something. */
+/** Return whether @level is logged. For callers whose arguments are expensive to compute. */
 bool log_shows(enum log_level level);
 
-/** A field of the journal beside the line: NAME in capitals, not beginning with `_`. */
+/** An additional journal field. The name is in upper case and does not begin with `_`. */
 struct log_field {
 	const char *name;
-	const char *value; /* NULL: it has none */
+	const char *value; /* NULL: omit the field */
 };
 
-/** log_fields - as log_line(); where the journal reads, it can be found by @fields, too. */
+/** log_fields - like log_line(), but attach searchable @fields when logging to the journal. */
 void log_fields(enum log_level level, const struct log_field *fields, size_t count,
 		const char *text);
 
-/** log_line - one line without a newline at its end; cut at 1000 bytes. Keeps errno. */
+/** log_line - log one line, given without a newline. Truncates at 1000 bytes; preserves errno. */
 __attribute__((format(printf, 2, 3))) void log_line(enum log_level level, const char *format, ...);

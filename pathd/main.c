@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* pathd: set-up, run, tear-down. */
+/* pathd's main program: startup, main event loop, configuration reload and shutdown. */
 #include <errno.h>
 #include <malloc.h>
 #include <sched.h>
@@ -41,11 +41,11 @@
 #define MMAP_THRESHOLD_BYTES (32 * 1024)
 #define POOL_END_WAIT_MS 2000
 
-/** All that lives from start to end, in the order in which it is made. */
+/** The objects that exist for the daemon's whole lifetime, in creation order. */
 struct daemon {
 	struct options options;
 	struct config *config;
-	struct fault mistake; /* in the administrator's files, at the start; code 0: none */
+	struct fault mistake; /* configuration error tolerated at startup; code 0: none */
 	char plane_reason[200];
 	char known_file[OPTIONS_PATH_SIZE];
 	struct system_maps system_maps;
@@ -58,12 +58,12 @@ struct daemon {
 	struct control *control;
 	struct socket_groups socket_groups;
 	struct notify notify;
-	bool ends_in_order; /* it has run, and was told to end */
+	bool ends_in_order; /* the main loop ran and exited without an error */
 };
 
 static void daemon_end(struct daemon *daemon)
 {
-	pool_drain(daemon->pool); /* what it still reports goes to the manager */
+	pool_drain(daemon->pool); /* the completions still need the manager */
 	daemon->socket_groups.manager = NULL;
 	control_close(take(daemon->control));
 	manager_close(daemon->manager);
@@ -130,9 +130,12 @@ static int on_end_signal(sd_event_source *source, const struct signalfd_siginfo 
 	return sd_event_exit(sd_event_source_get_event(source), 0);
 }
 
-/* ---- a reload ---- */
+/* ---- configuration reload ---- */
 
-/** The files may lie on a disk that hangs: they are read in the pool, by a thread that may stay there. */
+/**
+ * A reload in progress. The files may be on a hung disk, so a pool thread reads them, and may never
+ * return.
+ */
 struct reload {
 	struct pool_job job;
 	struct daemon *daemon;
@@ -144,7 +147,7 @@ struct reload {
 	void *waiter;
 };
 
-/* For a start that finds a mistake in one of them. */
+/* Save the files as a fallback for a later startup that finds an error in one of them. */
 static void keep_files(struct config *config, const char *kept_dir)
 {
 	struct fault fault = { 0 };
@@ -187,7 +190,7 @@ static void take_config(struct daemon *daemon, struct config *config, struct con
 	control_reconfigure(daemon->control, config);
 }
 
-/* A file with an error changes nothing. */
+/* Apply the new configuration. If any file has an error, nothing changes. */
 static void on_config_read(struct pool_job *job)
 {
 	cleanup(freep) struct reload *reload = container_of(job, struct reload, job);
@@ -195,7 +198,7 @@ static void on_config_read(struct pool_job *job)
 
 	if (!reload->daemon->control || reload->fault.code < 0)
 		config_free(reload->config);
-	if (!reload->daemon->control) /* nobody waits any more */
+	if (!reload->daemon->control) /* the daemon is shutting down */
 		return;
 	reload->fault.cause = CAUSE_BAD_CONFIGURATION;
 	if (reload->fault.code == 0)
@@ -227,7 +230,7 @@ static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 	pool_submit(daemon->pool, &reload->job);
 }
 
-/* Who only sent a signal finds it in the journal. */
+/* A reload by SIGHUP has no client to reply to, so log its results. */
 static void log_change(void *owner, const struct manager_part *part)
 {
 	if (part->fault)
@@ -270,7 +273,7 @@ static int watch_signals(struct daemon *daemon, struct fault *fault)
 	sigaddset(&signals, SIGTERM);
 	sigaddset(&signals, SIGINT);
 	sigaddset(&signals, SIGHUP);
-	/* Before any thread starts, so that all inherit it. */
+	/* Block them before starting any thread, so that all threads inherit the mask. */
 	pthread_sigmask(SIG_BLOCK, &signals, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	result = sd_event_add_signal(daemon->event, NULL, SIGTERM, on_end_signal, daemon);
@@ -283,7 +286,10 @@ static int watch_signals(struct daemon *daemon, struct fault *fault)
 	return 0;
 }
 
-/* What is on disk of these logins goes on: a start must not fail for a file that comes later. */
+/*
+ * A missing secret file must not prevent startup, because it may become available later. The
+ * affected logins continue with their stored settings.
+ */
 static void read_wished_secrets(struct daemon *daemon)
 {
 	struct config *config = daemon->config;
@@ -310,14 +316,17 @@ static int open_state(struct daemon *daemon, struct fault *fault)
 	return secret_key_open(state_dir, &daemon->secret_key, fault);
 }
 
-/* The early daemon ends as late as can be: this one may fail to start, or need the disks for it. */
+/*
+ * Stop the early-boot instance as late as possible. This daemon may fail to start, or may need the
+ * early disks in order to start.
+ */
 static int take_over(struct daemon *daemon, struct fault *fault)
 {
 	struct fault lost = { 0 };
 
 	if (open_state(daemon, fault) < 0 || lock_run_dir(daemon, RUN_LOCK_HEIR, fault) < 0)
 		return fault->code;
-	/* With a full disk, too, sessions are better off with a daemon. */
+	/* Continue on error, for example with a full disk: the sessions still need a daemon. */
 	if (early_bequeath(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key, &lost) < 0)
 		log_line(LOG_LEVEL_ERROR, "logins of the boot are not known: %s; sessions that are lost may not "
 			 "come back before the daemon is started again", lost.text);
@@ -396,7 +405,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 	return socket_groups_give(&daemon->socket_groups, daemon->pool, daemon->config, fault);
 }
 
-/* Until somebody ends it. */
+/* Run the main event loop until SIGTERM or SIGINT. */
 static int run_loop(struct daemon *daemon)
 {
 	int result = 0;
@@ -404,7 +413,7 @@ static int run_loop(struct daemon *daemon)
 	while (result >= 0 && sd_event_get_state(daemon->event) != SD_EVENT_FINISHED) {
 		result = sd_event_run(daemon->event, notify_turn(&daemon->notify));
 		stand_again();
-		sched_yield(); /* to threads that run in real time as this one does */
+		sched_yield(); /* let other real-time threads of the same priority run */
 	}
 	return result;
 }
@@ -431,7 +440,7 @@ static int run(const struct options *options)
 	log_start((enum log_level)daemon.config->daemon.log_level);
 	if (daemon_start(&daemon, &fault) < 0) {
 		log_line(LOG_LEVEL_ERROR, "%s", fault.text);
-		/* The database, or one of its rows; the secrets' key has no copy. */
+		/* Only for a corrupt database or row. The backup does not include secret.key. */
 		if (fault.code == -EUCLEAN && (!daemon.store || daemon.secret_key))
 			tell_way_out(daemon.config);
 		daemon_end(&daemon);
@@ -496,7 +505,10 @@ int main(int argc, char **argv)
 	struct fault fault = { 0 };
 	int result = EXIT_FAILURE;
 
-	/* What a login needs for a moment shall not stay in the heap between what lasts. */
+	/*
+	 * Use mmap() for the large, short-lived buffers of logins, so that they do not fragment the
+	 * heap.
+	 */
 	mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
 	if (options_parse(argc, argv, &options, &fault) < 0) {
 		fprintf(stderr, "pathd: %s\nhint: pathd --help shows the options\n", fault.text);

@@ -14,7 +14,7 @@
 
 #include "base/cleanup.h"
 
-#define AGAIN_US 100000 /* our limit: pause before a state is told again */
+#define AGAIN_US 100000 /* our limit: delay before a state is resent */
 
 static void attach(struct msghdr *message, void *room, size_t size, int fd)
 {
@@ -46,7 +46,7 @@ int notify_send(const char *text, int fd, unsigned int patience_ms)
 	memcpy(address.sun_path, path, strlen(path));
 	message.msg_namelen = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(path));
 	if (path[0] == '@')
-		address.sun_path[0] = '\0'; /* a name without a file */
+		address.sun_path[0] = '\0'; /* abstract socket address */
 	if (fd >= 0)
 		attach(&message, room, sizeof(room), fd);
 	socket_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -69,7 +69,10 @@ void notify_start(struct notify *notify)
 {
 	uint64_t limit_us = 0;
 
-	/* Between two turns may pass as much again. */
+	/*
+	 * Use a quarter of the timeout, because the loop may sleep for another period before it
+	 * sends.
+	 */
 	if (sd_watchdog_enabled(false, &limit_us) > 0)
 		notify->beat_us = limit_us / 4;
 }

@@ -1,34 +1,42 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the service manager is told, as sd_notify(3) says, but nobody waits for it: it may wait for
- * a disk that waits for us.
+ * Service manager notifications, using the protocol of sd_notify(3) but without blocking. The
+ * service manager may be waiting for a disk that is waiting for pathd.
  */
 #pragma once
 
 #include <stdint.h>
 
 /**
- * notify_send - one message. Any thread.
- * @text: lines KEY=VALUE, as sd_notify(3)
- * @fd: goes with it, as for FDSTORE=1; -1: none
- * @patience_ms: blocks for so long at most; 0: not at all
+ * notify_send - send one notification. May be called from any thread.
+ * @text: KEY=VALUE lines, as for sd_notify(3)
+ * @fd: descriptor to pass along, as for FDSTORE=1; -1: none
+ * @timeout_ms: longest time to block; 0: do not block
  *
- * Returns 0, also where nobody wants to be told, or a negative errno; -EAGAIN: it was not taken in time.
+ * Returns 0, also if NOTIFY_SOCKET is not set, or a negative errno. -EAGAIN means that the message
+ * was not accepted in time.
  */
 int notify_send(const char *text, int fd, unsigned int patience_ms);
 
-/** What the loop has to tell. */
+/** Notification state of the main loop. */
 struct notify {
-	const char *state; /* not taken yet; NULL: none is due */
-	uint64_t beat_us;  /* between two signs of life; 0: nobody waits for any */
+	const char *state; /* state that is still to be sent; NULL: none */
+	uint64_t beat_us;  /* keep-alive period; 0: the watchdog is disabled */
 	uint64_t beaten_us;
 };
 
-/** notify_start - @notify: zeroed. From now on notify_turn() gives signs of life. */
+/** notify_start - enable watchdog keep-alives in notify_tick(). @notify must be zeroed. */
 void notify_start(struct notify *notify);
 
-/** notify_state - told now, or by notify_turn(). @state: static storage; a newer one takes its place. */
+/**
+ * notify_state - send @state now, or from notify_tick() if the socket is full.
+ * @state: must be in static storage; replaces an older state that is still unsent
+ */
 void notify_state(struct notify *notify, const char *state);
 
-/** notify_turn - in each turn of the loop. Returns how long the next may sleep, us. */
+/**
+ * notify_tick - send due notifications. Call it in every main loop iteration.
+ *
+ * Returns how long the loop may sleep, in microseconds.
+ */
 uint64_t notify_turn(struct notify *notify);

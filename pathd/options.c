@@ -123,7 +123,7 @@ static int copy_directory(const char *what, const char *from, char *to, struct f
 	return 0;
 }
 
-/* What the command line says is checked by the same table as the files. */
+/* Validate a command-line value with the same option table as the files. */
 static int check_word(const char *key, const char *value, struct config **out, struct fault *fault)
 {
 	char text[128];
@@ -160,13 +160,13 @@ static int apply_options(const struct options *options, struct config *config, s
 	return options->early ? early_configure(config, fault) : 0;
 }
 
-/* Where the configuration is. */
+/* Locations of the configuration files. */
 struct places {
 	const char *file;
 	char dropins[OPTIONS_PATH_SIZE];
 };
 
-/* @name: of what lies beside the configuration file. */
+/* Return the path of @name in the directory of the configuration file @file. */
 static const char *name_beside(const char *file, const char *name, char path[OPTIONS_PATH_SIZE])
 {
 	char folder[PATH_MAX];
@@ -221,7 +221,7 @@ int options_load_kept(const struct options *options, struct config **out, struct
 		      struct fault *fault)
 {
 	cleanup(config_freep) struct config *config = NULL;
-	cleanup(config_freep) struct config *base = NULL; /* says where they are */
+	cleanup(config_freep) struct config *base = NULL; /* pathd.conf alone, for state-dir */
 	char kept_dir[OPTIONS_KEPT_SIZE];
 	struct places places;
 

@@ -17,7 +17,7 @@ enum options_action {
 	OPTIONS_RESTORE_STATE,
 };
 
-/** Borrowed from argv; NULL: not given. */
+/** The strings point into argv. NULL: not given. */
 struct options {
 	enum options_action action;
 	const char *config;
@@ -28,28 +28,31 @@ struct options {
 	bool early; /* see early.h */
 };
 
-/** options_parse - returns 0, or -EINVAL with the sentence in @fault. Prints nothing. */
+/** options_parse - parse the command line. Returns 0, or -EINVAL in @fault. Prints nothing. */
 int options_parse(int argc, char **argv, struct options *out, struct fault *fault);
 
-/** options_print_help - to standard output. */
+/** options_print_help - print the usage text to standard output. */
 void options_print_help(void);
 
 /**
- * options_load_config - the configuration files, then what the command line says instead.
- * Blocks. Returns 0 and *out (config_free() it), or a negative errno in @fault.
+ * options_load_config - load the configuration files and apply the command-line overrides.
+ *
+ * Blocks. Returns 0 and sets *out, to be freed with config_free(), or a negative errno in @fault.
  */
 int options_load_config(const struct options *options, struct config **out, struct fault *fault);
 
-/** options_load_kept - at a start, where that has failed: see config_load_kept(). */
+/** options_load_fallback - retry with config_load_fallback() if loading has failed at startup. */
 int options_load_kept(const struct options *options, struct config **out, struct fault *mistake,
 		      struct fault *fault);
 
 #define OPTIONS_KEPT_SIZE (CONFIG_PATH_MAX + 8)
 
-/** options_kept_dir - where the files of conf.d are as they were when they were right last. */
+/** options_backup_dir - return the directory with the last valid versions of the conf.d files. */
 const char *options_kept_dir(const struct config *config, char path[OPTIONS_KEPT_SIZE]);
 
 #define OPTIONS_PATH_SIZE (PATH_MAX + 16)
 
-/** options_known_file - where the maps are named that are made at boot. */
+/**
+ * options_boot_maps_file - return the path of "known-maps", which lists the maps needed at boot.
+ */
 const char *options_known_file(const struct options *options, char path[OPTIONS_PATH_SIZE]);

@@ -16,8 +16,8 @@
 #include "state/config.h"
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
-#define EARLY_FORMAT "early %d\n" /* what the file says while an early daemon has it */
-#define LOOK_AGAIN_US 2000 /* meanwhile no lost path comes back */
+#define EARLY_FORMAT "early %d\n" /* lock file contents while an early-boot instance holds it */
+#define LOOK_AGAIN_US 2000 /* short, because no failed path recovers during the handover */
 #define LOOKS_MAX 30000
 
 static const char *name_file(const char *run_dir, const char *name, char path[PATH_SIZE])
@@ -45,13 +45,16 @@ static int end_early(int fd)
 	return code;
 }
 
-/* The early daemon knows no reservations: it would open maps that a later one keeps shut. */
+/*
+ * Refuse to start an early-boot instance after a regular daemon has run. It ignores reservations,
+ * so it would enable maps that the regular daemon has blocked.
+ */
 static int keep_order(const char *run_dir, enum run_lock_role role, struct fault *fault)
 {
 	cleanup(closep) int fd = -1;
 	char path[PATH_SIZE];
 
-	name_file(run_dir, "has-run", path); /* pathd-early.service looks for it, too */
+	name_file(run_dir, "has-run", path); /* pathd-early.service also checks this file */
 	if (role == RUN_LOCK_EARLY && access(path, F_OK) == 0)
 		return fault_set(fault, -EALREADY, "--early: it is too late, pathd has run since the boot");
 	if (role == RUN_LOCK_EARLY)

@@ -12,7 +12,7 @@
 #include "state/config.h"
 #include "state/group.h"
 
-#define WAIT_MS 1000 /* our limit: a name service that is well answers in this time */
+#define WAIT_MS 1000 /* our limit: a healthy name service responds within this time */
 
 static void give_control(void *owner, const char *name, int code, uint32_t gid)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The groups whose members may use the daemon's sockets. */
+/* Assigns the daemon's sockets to the configured Unix groups. */
 #pragma once
 
 struct config;
@@ -9,16 +9,17 @@ struct manager;
 struct pool;
 
 struct socket_groups {
-	struct manager *manager; /* NULL: it has ended */
+	struct manager *manager; /* NULL: the daemon is shutting down */
 	struct control *control;
 };
 
 /**
- * socket_groups_give - give the sockets to control-group and socket-group. Where the name service does
- * not answer soon, only root may use them until it does. Set-up.
- * @groups: both are set; stays until pool_free()
+ * socket_groups_apply - set the group of the control and NBD sockets. For startup.
+ * @groups: both members must be set; must stay valid until pool_free()
  *
- * Returns 0, or a negative errno in @fault: there is no such socket-group.
+ * Uses the options control-group and socket-group. If the name service does not respond quickly,
+ * only root can use the sockets until it does. Returns 0, or a negative errno in @fault if
+ * socket-group does not exist or cannot be applied.
  */
 int socket_groups_give(struct socket_groups *groups, struct pool *pool, const struct config *config,
 		       struct fault *fault);

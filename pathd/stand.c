@@ -20,9 +20,12 @@
 #include "log.h"
 
 #define NICE (-20)
-#define RESTLESS_S 5 /* our limit: no failover computes that long without a rest */
+#define RESTLESS_S 5 /* our limit: no failover needs this much CPU time without sleeping */
 
-/* Libraries have these for what pathd does not ask for: journals, labels, mathematics in SQL. */
+/*
+ * Return false for indirect dependencies that pathd never calls. Its libraries need them only for
+ * journal files, security labels and SQL math functions.
+ */
 static bool is_called(const char *object)
 {
 	static const char *const idle[] = {
@@ -50,19 +53,22 @@ static int lock_object(struct dl_phdr_info *object, size_t size, void *owner)
 	return 0;
 }
 
-/* Code stays as a whole; all else once it was used, or a thread would cost its whole stack. */
+/*
+ * Lock the program and its libraries completely. Lock other memory only when it is first touched,
+ * or every thread would pin its whole stack.
+ */
 static int lock_memory(void)
 {
 	const struct rlimit all = { RLIM_INFINITY, RLIM_INFINITY };
 
-	/* Below a limit, what is asked for later would fail. */
+	/* With MCL_FUTURE, a finite RLIMIT_MEMLOCK would make later allocations fail. */
 	if (setrlimit(RLIMIT_MEMLOCK, &all) < 0 ||
 	    mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0)
 		return -errno;
 	return dl_iterate_phdr(lock_object, NULL);
 }
 
-/* Of this thread; the handler has nobody else to tell. */
+/* Per-thread state, through which the signal handler informs realtime_restore(). */
 static _Thread_local volatile sig_atomic_t restless;
 static _Thread_local volatile long rests_before;
 
@@ -74,7 +80,7 @@ static long count_rests(void)
 	return usage.ru_nvcsw;
 }
 
-/* The kernel sends it to the thread that does not rest. */
+/* SIGXCPU handler. The kernel sends the signal to the thread that exceeded RLIMIT_RTTIME. */
 static void on_restless(int signal)
 {
 	const struct sched_param last = { .sched_priority = 0 };
@@ -88,7 +94,7 @@ static void on_restless(int signal)
 	errno = saved_errno;
 }
 
-/* @thread: 0 is this one. 0 or a negative errno. */
+/* Switch @thread (0: the calling thread) to SCHED_RR. Returns 0 or a negative errno. */
 static int put_in_real_time(pid_t thread, int priority)
 {
 	const struct sched_param rank = { .sched_priority = priority };
@@ -96,7 +102,7 @@ static int put_in_real_time(pid_t thread, int priority)
 	return sched_setscheduler(thread, SCHED_RR, &rank) < 0 ? -errno : 0;
 }
 
-/* A fault of ours may cost a processor, but must not take it from everybody else. */
+/* Set RLIMIT_RTTIME, so that a bug in pathd can load a CPU but cannot starve other processes. */
 static int run_in_real_time(void)
 {
 	const struct sigaction action = { .sa_handler = on_restless, .sa_flags = SA_RESTART };
@@ -107,7 +113,10 @@ static int run_in_real_time(void)
 	return put_in_real_time(0, LOOP_PRIORITY);
 }
 
-/* Threads that were made by one that stood further back stand there, too: they do background work. */
+/*
+ * A thread inherits the scheduling policy of its creator. Move threads that were created without
+ * SCHED_RR to the background real-time priority.
+ */
 static void lift_others(void)
 {
 	const struct dirent *task;
@@ -125,7 +134,7 @@ void stand_again(void)
 	if (!restless || count_rests() == rests_before)
 		return;
 	restless = false;
-	/* With its limit, which the kernel raised. */
+	/* This also resets RLIMIT_RTTIME, which the kernel raised when it sent SIGXCPU. */
 	run_in_real_time();
 	lift_others();
 }
@@ -134,12 +143,12 @@ void stand_first(void)
 {
 	int result;
 
-	/* A busy machine must not keep a failover waiting. */
+	/* CPU load on the host must not delay a failover. */
 	if (run_in_real_time() < 0)
 		setpriority(PRIO_PROCESS, 0, NICE);
 	else
-		lift_others(); /* the log's */
-	/* Nor may we wait for a disk, our own code on it, that waits for us. */
+		lift_others(); /* the log writer thread */
+	/* pathd must not page from a disk that is waiting for pathd. */
 	result = lock_memory();
 	if (result < 0)
 		log_line(LOG_LEVEL_WARNING,

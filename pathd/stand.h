@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The daemon's standing on a machine whose I/O waits for it. */
+/* Real-time scheduling and memory locking, for a host whose disk I/O depends on the daemon. */
 #pragma once
 
 /**
- * stand_first - real-time scheduling, memory that stays, and none that is won by writing to disks.
+ * realtime_enable - switch to SCHED_RR, lock memory, and set PR_SET_IO_FLUSHER.
  *
- * For threads made later, too. One that computes for 5 s without a rest leaves real time. What the
- * machine does not allow, as in some containers, is logged, and done without.
+ * PR_SET_IO_FLUSHER keeps allocations from starting disk I/O. The settings also apply to threads
+ * created later. A thread that runs for 5 s without sleeping loses real-time scheduling. If the
+ * host does not permit a setting, as in some containers, the daemon runs without it, and logs that
+ * for the two memory settings.
  */
 void stand_first(void);
 
-/** stand_again - back to real time, if this thread had to leave it and has rested since. Cheap. */
+/**
+ * realtime_restore - return this thread to SCHED_RR if it was demoted and has slept since. Cheap.
+ */
 void stand_again(void);

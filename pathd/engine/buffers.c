@@ -38,7 +38,7 @@ static void *take_kept(struct buffers *buffers, unsigned int class)
 	return buffer;
 }
 
-/* The largest first, until no more than @bytes are kept. */
+/* Free cached buffers, largest first, until at most @bytes remain cached. */
 static void free_kept(struct buffers *buffers, size_t bytes)
 {
 	for (unsigned int class = BUFFER_CLASSES; class-- > 0;)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Data buffers of one I/O thread, by size class. Freed buffers are kept for the next I/O, so that
- * a steady load allocates nothing; what is kept is bounded, and goes first when memory is short.
+ * Data buffer allocator of one I/O thread, with power-of-two size classes. Freed buffers are
+ * cached, so a steady load allocates nothing. The cache is bounded, and is shrunk first when memory
+ * is short.
  */
 #pragma once
 
@@ -13,23 +14,24 @@
 #define BUFFER_BYTES_MAX ((size_t)4096 << (BUFFER_CLASSES - 1))
 
 struct buffers {
-	void *free[BUFFER_CLASSES]; /* lists through the first word */
+	void *free[BUFFER_CLASSES]; /* free lists, linked through each buffer's first word */
 	size_t kept_bytes;
 	size_t keep_bytes_max;
 	size_t used_bytes;
-	size_t bytes_max; /* for both; who asks for more than buffers_left() goes beyond it */
-	bool returned;    /* some were, since whoever waits for them set it to false */
+	/* limit for used plus cached; the caller enforces it with buffers_left() */
+	size_t bytes_max;
+	bool returned;    /* set when a buffer is released; cleared by clients_resume_waiting() */
 };
 
-/** What a buffer of @bytes (1 .. BUFFER_BYTES_MAX) really takes. */
+/** Return the size actually allocated for a buffer of @bytes (1 .. BUFFER_BYTES_MAX). */
 size_t buffer_size(size_t bytes);
 
 size_t buffers_left(const struct buffers *buffers);
 
-/** A buffer of @bytes at least (1 .. BUFFER_BYTES_MAX), 4096-aligned; NULL: no memory. */
+/** Get a 4096-aligned buffer of at least @bytes (1 .. BUFFER_BYTES_MAX). NULL: out of memory. */
 void *buffer_get(struct buffers *buffers, size_t bytes);
 
-/** @bytes as in buffer_get(). NULL is fine. */
+/** Release @buffer, which may be NULL. @bytes is the value passed to buffer_get(). */
 void buffer_put(struct buffers *buffers, void *buffer, size_t bytes);
 
 void buffers_close(struct buffers *buffers);

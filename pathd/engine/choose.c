@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* From the published table to the candidates of the group in use, and from these to a path. */
+/* Path selection: derives the candidates from the published table, and picks one for each I/O. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -32,7 +32,10 @@ static void free_path(struct engine_path *path)
 	free(path);
 }
 
-/* A path that is in no table may come back, and what is heard on it meanwhile is about this map. */
+/*
+ * Free unlisted paths only when there are too many. An unlisted path may return, and errors
+ * reported on its LUN in the meantime still apply to this map.
+ */
 static void reap_paths(struct engine_map *map)
 {
 	struct engine_path *path, *after;
@@ -43,7 +46,7 @@ static void reap_paths(struct engine_map *map)
 	list_for_each_safe(path, after, &map->paths, node) {
 		if (path->listed || path->holders > 0)
 			continue;
-		path->config.nexus = 0; /* whatever failed it then */
+		path->config.nexus = 0; /* so that ->failed is cleared when it returns */
 		if (count > POLICY_PATHS_MAX) {
 			free_path(path);
 			count--;
@@ -81,11 +84,11 @@ static void list_path(struct engine_map *map, const struct table_path *entry)
 	if (!path) {
 		path = calloc(1, sizeof(*path));
 		if (!path)
-			return; /* as if it were not usable; the next table tries again */
+			return; /* treat it as unusable; the next table retries */
 		path->counters = path_counters_get(entry->counters);
 		list_append(&map->paths, &path->node);
 	}
-	/* The loop may have forgotten them while it was in no table. */
+	/* The main loop may have dropped the old counters while the path was unlisted. */
 	if (path->counters != entry->counters && path->holders == 0) {
 		path_counters_put(path->counters);
 		path->counters = path_counters_get(entry->counters);
@@ -98,7 +101,7 @@ static void list_path(struct engine_map *map, const struct table_path *entry)
 	path->listed = true;
 }
 
-/** Copy what the newest table says. */
+/** Copy the newest table into the I/O thread's state. */
 static void read_table(struct engine_map *map)
 {
 	const struct engine_table *table;
@@ -180,7 +183,10 @@ static void on_candidates(struct worker *worker, struct engine_map *map)
 		map_feed(worker, map);
 }
 
-/* The keys were looked at since: what was held for it goes on, and another conflict is news. */
+/*
+ * The reservation keys have been checked. Resume the I/O that waited for that, and report the next
+ * conflict without rate limiting.
+ */
 static void end_contest(struct worker *worker, struct engine_map *map)
 {
 	struct engine_path *path;
@@ -278,7 +284,10 @@ static bool takes_turns(const struct map_choice *choice)
 	return goes_round(choice) || choice->policy->number == POLICY_NUMBER_LEAST_QUEUE_DEPTH;
 }
 
-/* Small I/Os that arrive together stay together: one system call sends them, and one brings the answers. */
+/*
+ * Return whether @io continues the current run on one path. Small I/Os from the same pass stay
+ * together, so that one system call sends them and one receives their responses.
+ */
 static bool turn_lasts(struct map_turn *turn, const struct policy_io *io, uint64_t now_ns)
 {
 	if (turn->ios_left > 0) {

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Fewer wake-ups: with many replies on their way the socket wakes us when several are there.
- * A low-water mark above what the target really sends would hang the session, so it comes from
- * what is expected, is off whenever something must not wait, and a guard timer looks anyway.
+ * Reduces wake-ups at high queue depth by raising SO_RCVLOWAT, so that the socket wakes the I/O
+ * thread only after several responses have arrived.
+ *
+ * A low-water mark above what the target actually sends would hang the session. So the mark is
+ * derived from the expected bytes, it is disabled whenever something must not wait, and a guard
+ * timer reads the socket anyway.
  */
 #include <sys/socket.h>
 
 #include "link.h"
 
-#define DEPTH_MIN 8              /* commands; below this latency counts */
-#define REPLIES_MAX 8            /* wait for that many at most */
-#define LOW_WATER_MAX (32u << 10) /* a quarter of the receive buffer a connection begins with */
+#define DEPTH_MIN 8              /* commands; below this depth, latency matters more */
+#define REPLIES_MAX 8            /* wait for at most this many responses */
+#define LOW_WATER_MAX (32u << 10) /* a quarter of a connection's initial receive buffer */
 
 static void set_low_water(struct link *link, uint32_t bytes)
 {
@@ -29,7 +32,7 @@ void link_stop_coalescing(struct link *link)
 	set_low_water(link, 1);
 }
 
-/** Nothing came in the time we were ready to wait: be woken by the next byte, whatever it is. */
+/** Return true if no data has arrived since the guard timer fired. Any byte must then wake us. */
 static bool stalled(struct link_coalescing *coalescing, const struct iscsi_session *session)
 {
 	if (coalescing->stalled &&
@@ -59,7 +62,7 @@ void link_coalesce(struct worker *worker, struct link *link)
 	if (!coalescing->allowed)
 		return;
 	bytes = stalled(coalescing, link->session) ? 1 : wanted(link);
-	/* Each change is a system call: what is near enough stays. */
+	/* Each change costs a system call, so keep a value that is close enough. */
 	if (bytes == 1 || coalescing->low_water > bytes || coalescing->low_water < bytes / 2)
 		set_low_water(link, bytes);
 	if (coalescing->low_water > 1)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Single commands: probes, checks, reservations; and resets of a unit. */
+/*
+ * Executes the manager's single commands (probes, path tests, reservation commands) and LUN resets.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +15,7 @@
 
 #define TIMEOUT_CLASS_CALL 1
 
-/** One plane_command on its way to the I/O thread and back. */
+/** Carries one struct plane_command to the I/O thread, and its result back. */
 struct call {
 	struct message message;
 	struct list node; /* in link->calls or link->resets */
@@ -50,7 +52,7 @@ static enum plane_outcome outcome_of(enum iscsi_outcome outcome)
 	switch (outcome) {
 	case ISCSI_OUTCOME_ANSWERED:
 		break;
-	case ISCSI_OUTCOME_TARGET_FAILURE: /* unknown, as after a loss */
+	case ISCSI_OUTCOME_TARGET_FAILURE: /* result unknown, as after a lost connection */
 		return PLANE_OUTCOME_LOST;
 	case ISCSI_OUTCOME_REJECTED:
 		return PLANE_OUTCOME_NOT_SENT;
@@ -74,7 +76,10 @@ static bool leads_to(const struct engine_map *map, uint32_t session_id, uint64_t
 	return false;
 }
 
-/* A write that was called good has failed since, and this is the only word of it. */
+/*
+ * A deferred error means that a write has failed after it completed with GOOD. The target reports
+ * it only once, so record it for the next flush.
+ */
 static void keep_deferred_error(struct worker *worker, const struct plane_command *command)
 {
 	struct engine_map *map;
@@ -159,7 +164,7 @@ static void submit_command(struct worker *worker, struct link *link, struct call
 	link_submit(worker, link, &call->task, &command);
 }
 
-/** False: no room. */
+/** Returns false if the session has no free slot. */
 static bool submit(struct worker *worker, struct link *link, struct call *call)
 {
 	const struct plane_command *command = call->command;
@@ -211,8 +216,9 @@ static void end_tasks(struct worker *worker, const struct engine_path *path)
 }
 
 /*
- * The unit has dropped what our other sessions sent, too. Where its TAS bit is 0 (SPC-4, "Control
- * mode page") it does not tell them, and they would wait in vain.
+ * The reset has also aborted the commands of our other sessions to this LUN. If the TAS bit is 0
+ * (SPC-4, "Control mode page"), the target does not report that, and the commands would wait until
+ * they time out. So send ABORT TASK SET on those sessions.
  */
 static void end_tasks_elsewhere(struct worker *worker, const struct link *link, uint64_t lun)
 {
@@ -245,7 +251,7 @@ void link_on_reset(struct worker *worker, struct link *link,
 	finish(worker, call, outcome);
 }
 
-/* ---- the end ---- */
+/* ---- connection loss, and submission from the main loop ---- */
 
 static void end_all(struct worker *worker, struct list *calls, enum plane_outcome outcome)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Counters that one I/O thread writes and the loop reads at any time: relaxed atomics, so that
- * writing costs what a plain add costs. A reader may see one counter ahead of another.
+ * Statistics that the I/O thread writes and the main loop may read at any time. They use relaxed
+ * atomics, so an update costs no more than a plain addition. A reader may see one counter updated
+ * before another.
  */
 #pragma once
 
@@ -10,9 +11,9 @@
 #include "pathd/latency.h"
 
 struct path_counters {
-	struct path_counters *next; /* the loop's: all that a map knows */
+	struct path_counters *next; /* list of a map's counters; main loop only */
 	uint32_t path_id;
-	uint32_t references; /* the map, its tables, paths of the I/O thread */
+	uint32_t references; /* held by the map, its tables and each struct engine_path */
 	uint32_t inflight;
 	uint64_t inflight_bytes;
 	uint64_t reads;
@@ -45,11 +46,11 @@ struct session_counters {
 	uint64_t pings;
 	uint64_t aborts;
 	uint64_t digest_errors;
-	uint32_t lost_units;  /* that lost writes with the last connection */
-	uint16_t time2wait_s; /* of the last Logout Response */
+	uint32_t lost_units;  /* LUNs with unacknowledged writes from the last connection */
+	uint16_t time2wait_s; /* from the last Logout Response */
 };
 
 #define counter_get(counter) __atomic_load_n(&(counter), __ATOMIC_RELAXED)
 #define counter_set(counter, value) __atomic_store_n(&(counter), value, __ATOMIC_RELAXED)
-/** For the one writer only: no locked instruction. */
+/** Only for the single writer, because it uses no locked instruction. */
 #define counter_add(counter, value) counter_set(counter, (counter) + (value))

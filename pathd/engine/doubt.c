@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A target said that its LUNs may lead to other units. It says so to each unit that was there
- * before, on each session, but one that was replaced by another says nothing. So the first word
- * counts for all units and all sessions of that target: they carry nothing until each unit was
- * asked who it is, and what was on its way to them is sent again then.
+ * LUN revalidation in the engine. When a target changes its LUN mapping, it reports a unit
+ * attention for each existing LUN on each session, but a LUN whose volume was replaced reports
+ * nothing. So the first report applies to all LUNs and sessions of that target. I/O to each LUN
+ * pauses until its WWID has been reread, and the I/O that was in flight is then resent.
  */
 #include "base/array.h"
 #include "pathd/dsm-verdict.h"
@@ -12,8 +12,8 @@
 #include "link.h"
 #include "map.h"
 
-#define HOLDS_MAX 8 /* our limit: in a row, */
-#define CALM_MS 500 /* and then one in this time */
+#define HOLDS_MAX 8 /* our limit: revalidations in a burst */
+#define CALM_MS 500 /* after the burst, one per this interval */
 
 bool unrest_allows(struct link_unrest *unrest, uint64_t now_ms)
 {
@@ -38,8 +38,9 @@ void link_hear_luns(struct worker *worker, struct link *heard)
 }
 
 /*
- * A unit that says with each answer that LUNs have changed would keep all others of its target from ever
- * ending an I/O. What a unit says of itself always counts.
+ * Changes of the LUN inventory are rate-limited: a LUN that reports one with every response would
+ * otherwise keep all other LUNs of its target from completing any I/O. A change that a LUN reports
+ * about itself is always handled immediately.
  */
 void link_hear(struct worker *worker, struct link *heard, const struct dsm_rule *rule)
 {
@@ -67,7 +68,7 @@ void link_doubt(struct worker *worker, struct link *heard)
 		link->in_use = false;
 	}
 	engine_tell_doubt(worker, heard);
-	/* A thousand units say the same, one after the other: maps need to hear it once. */
+	/* A thousand LUNs may report the same change in a row. Rebuild the maps only once. */
 	if (in_use)
 		maps_on_doubt(worker);
 }

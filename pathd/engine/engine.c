@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The data plane in user space: one I/O thread, reached by messages. */
+/*
+ * The engine, the user-space data plane: its setup, shutdown and operations table. It has one I/O
+ * thread, which is controlled by messages.
+ */
 #include "engine.h"
 
 #include <assert.h>
@@ -10,7 +13,7 @@
 
 #include "base/cleanup.h"
 
-#define RESERVE_BYTES (4 << 20) /* the C library asks the system for 1 MiB at a time */
+#define RESERVE_BYTES (4 << 20) /* the C library requests memory in 1 MiB steps */
 
 void *engine_new_order(struct plane *plane, size_t bytes)
 {
@@ -95,7 +98,10 @@ static int engine_open(const struct plane_config *config, struct plane **out, st
 	result = make_socket_dir(plane, config->run_dir, fault);
 	if (result < 0)
 		return result;
-	/* Made by the first table that is replaced, it would end the daemon if it could not start. */
+	/*
+	 * Start the call_rcu thread now. Otherwise the first table replacement would start it, and
+	 * a failure there would terminate the daemon.
+	 */
 	urcu_memb_get_default_call_rcu_data();
 	result = mailbox_open(&plane->inbox);
 	if (result < 0)
@@ -124,7 +130,7 @@ static void engine_close(struct plane *plane)
 {
 	engine_halt(plane);
 	free_plane(plane);
-	urcu_memb_barrier(); /* tables on their way to be freed */
+	urcu_memb_barrier(); /* wait until replaced tables have been freed */
 }
 
 const struct plane_ops plane_engine = {

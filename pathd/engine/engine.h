@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The engine as one object, and what its I/O thread tells the loop. */
+/*
+ * Internal interface of the engine, the user-space data plane: its top-level object, its plane
+ * operations, and the notifications from the I/O thread to the main loop.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -21,40 +24,43 @@ struct dsm_rule;
 struct engine_map;
 struct engine_table;
 
-/** What the loop knows of a session_id. */
+/** The main loop's state for one session ID. */
 struct session_entry {
 	bool attached;
-	struct link_lost lost;            /* with its last connection */
+	struct link_lost lost;            /* unacknowledged writes of the last connection */
 	struct session_counters counters; /* written by the I/O thread */
 };
 
-/** The loop's side. */
+/** The engine's state. Everything except ->worker belongs to the main loop. */
 struct plane {
 	const struct plane_events *events;
 	void *owner;
-	struct mailbox inbox; /* from the I/O thread */
+	struct mailbox inbox; /* messages from the I/O thread */
 	sd_event_source *source;
 	char *socket_dir; /* RUN_DIR/nbd */
 	struct plane_nbd nbd;
 	bool has_socket_group;
-	uint32_t socket_group; /* gid; valid with has_socket_group, else the daemon's */
-	struct list maps; /* struct engine_map by ->loop_node */
+	uint32_t socket_group; /* GID, if has_socket_group; otherwise the daemon's is used */
+	struct list maps; /* struct engine_map, linked by ->loop_node */
 	struct hash maps_by_id;
-	struct session_entry **sessions; /* by session_id; made at the first attach */
-	void *reserve; /* see engine_new_order() */
-	bool halted; /* the I/O thread has ended */
+	struct session_entry **sessions; /* indexed by session ID; allocated at the first attach */
+	void *reserve; /* see engine_alloc_message() */
+	bool halted; /* the I/O thread has exited */
 	struct worker worker;
 };
 
 /**
- * Zeroed memory for a message to the I/O thread; freed by free(). Cannot fail: lost writes may wait for it,
- * so there is a reserve for the time when clients, or others, have taken all there was.
+ * Allocate zeroed memory for a message to the I/O thread; release it with free().
+ *
+ * Must not fail, because unacknowledged writes may be waiting for the message. If clients or other
+ * users have exhausted memory, it frees a reserve and retries.
  */
 void *engine_new_order(struct plane *plane, size_t bytes);
 
 /*
- * notice.c: from the I/O thread to the loop. What finds no memory is not told. While the loop does not
- * listen, whatever clients and targets do makes a bounded number of messages.
+ * notice.c: notifications from the I/O thread to the main loop. A notification is dropped if it
+ * cannot be allocated. While the main loop is not reading, clients and targets can cause only a
+ * bounded number of messages.
  */
 void engine_tell_map_starved(struct worker *worker, uint32_t map_id, bool starved);
 void engine_tell_map_expired(struct worker *worker, uint32_t map_id);
@@ -65,7 +71,7 @@ void engine_tell_doubt(struct worker *worker, struct link *link);
 void engine_tell_async(struct worker *worker, struct link *link, const struct plane_async *async);
 
 /* sessions.c */
-/** The link is gone. */
+/** Report to the manager that a session's connection has closed. */
 void engine_session_ended(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			  const struct link_end *end);
 int engine_session_attach(struct plane *plane, const struct plane_session_config *config,
@@ -94,5 +100,8 @@ bool engine_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out);
 bool engine_map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
 		      struct plane_map_stats *out);
-/** The engine ends: their sockets go; they themselves lie in the inbox, given back. */
+/**
+ * At shutdown, unlink the sockets of all maps. The maps themselves are in the inbox by then, and
+ * are freed with it.
+ */
 void engine_maps_forget(struct plane *plane);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* An I/O as a SCSI command, and the command's end as the I/O's. */
+/* Translates an I/O into a SCSI command, and the command's result back into the I/O's result. */
 #include "pathd/scsi-cdb.h"
 
 #include "io.h"
@@ -23,7 +23,7 @@ static struct iscsi_command command_of(const struct worker *worker, const struct
 	};
 }
 
-/** Reads and writes are nearly all there is, and are not looked up in a table of jumps. */
+/** Fast path: nearly all commands are reads and writes, so they avoid the switch's jump table. */
 static bool encode_transfer(const struct io_order *order, uint8_t cdb[SCSI_CDB_SIZE],
 			    struct iscsi_command *command)
 {
@@ -39,7 +39,7 @@ static bool encode_transfer(const struct io_order *order, uint8_t cdb[SCSI_CDB_S
 	return false;
 }
 
-/** Fills @cdb and what differs from a write of @command. Returns where the data is. */
+/** Fill @cdb and the fields of @command that differ from a write. Returns the data buffer. */
 static uint8_t *encode(struct io *io, uint8_t cdb[SCSI_CDB_SIZE], struct iscsi_command *command)
 {
 	const struct io_order *order = &io->order;
@@ -54,7 +54,7 @@ static uint8_t *encode(struct io *io, uint8_t cdb[SCSI_CDB_SIZE], struct iscsi_c
 	case IO_FLUSH:
 		command->direction = ISCSI_DIRECTION_NONE;
 		command->data_count = 0;
-		/* The 10-byte command: every unit that has a cache knows it. */
+		/* Use the 10-byte command, which every LUN with a cache supports. */
 		command->cdb_bytes = scsi_cdb_synchronize_cache_10(cdb, 0, 0);
 		break;
 	case IO_UNMAP:
@@ -89,7 +89,7 @@ static enum dsm_transport transport_of(enum iscsi_outcome outcome)
 	return DSM_TRANSPORT_DELIVERED;
 }
 
-/* Apart: the registers and the stack that it needs would be paid for by each good answer. */
+/* Not inlined, so that successful completions do not pay for its registers and stack. */
 __attribute__((noinline)) static void on_trouble(struct worker *worker, struct io *io,
 						 const struct iscsi_task_result *result,
 						 bool complete)
@@ -113,12 +113,12 @@ static void on_done(struct worker *worker, struct link_task *task,
 	const struct link *link = worker->links[io->path->config.session_id];
 	bool complete;
 
-	/* Another unit may have answered. */
+	/* The response may have come from a different LUN. */
 	if (!link_trusts(link, &io->path->config)) {
 		io_on_doubt(worker, io);
 		return;
 	}
-	/* More than was asked for: its blocks are not the size that we know. */
+	/* An overflow residual means that the LUN's block size differs from the one we know. */
 	complete = (result->transferred_bytes == io->order.bytes &&
 		    result->residual.overflow_bytes == 0) ||
 		   io->order.kind > IO_WRITE;

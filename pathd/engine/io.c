@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The life of an I/O: submitted, given a path, sent, finished. */
+/* The lifecycle of an I/O: submission, path selection, sending and completion. */
 #include "io.h"
 
 #include <assert.h>
@@ -43,7 +43,7 @@ static void count_finish(const struct worker *worker, struct engine_map *map, co
 		counter_set(map->counters.longest_ms, (uint32_t)took_ms);
 }
 
-/* Apart: the usual case has no call but the last, which costs it no stack. */
+/* Not inlined, so that the common case in io_finish() is a tail call that needs no stack frame. */
 __attribute__((noinline)) static void finish_apart(struct worker *worker, struct io *io, int error)
 {
 	struct engine_map *map = io->map;
@@ -116,7 +116,7 @@ void io_send(struct worker *worker, struct io *io)
 	io_submit_command(worker, io);
 }
 
-/* The first flush after it fails, and only that one. */
+/* A deferred error fails the next flush, and only that one. */
 static int flush_error(struct engine_map *map)
 {
 	const int error = map->deferred_error ? EIO : 0;
@@ -165,7 +165,10 @@ static void start(struct worker *worker, struct io *io)
 			return;
 		}
 	}
-	/* First come, first served; what was sent once already came before those who wait. */
+	/*
+	 * Keep FIFO order. A retried I/O may pass the waiting ones, because it was submitted before
+	 * them.
+	 */
 	if (map->quiet || map->choice.count == 0 || (!list_empty(&map->waiting) && !io->retried) ||
 	    !map_choose(map, io, worker->clock.now_ns))
 		map_wait(worker, io);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * One I/O of a map on its way: from its owner through the choice of a path to a session and
- * back, as often as needed, until done() is called once.
+ * One I/O on a map. Its owner starts it, the engine chooses a path and sends it on that path's
+ * session, and retries as needed. done() is called exactly once.
+ *
+ * An unacknowledged write is one that was in flight when its connection failed. It is held until
+ * the write drain has confirmed that the target can no longer execute the original.
  */
 #pragma once
 
@@ -18,42 +21,42 @@ struct engine_map;
 struct engine_path;
 struct timer;
 
-/* Who traces sees these numbers: see pathd(8). */
+/* These values are visible in tracepoints; see pathd(8). */
 enum io_kind {
 	IO_READ,
 	IO_WRITE,
-	IO_FLUSH,      /* SYNCHRONIZE CACHE of everything */
+	IO_FLUSH,      /* SYNCHRONIZE CACHE for the whole LUN */
 	IO_UNMAP,      /* one range */
-	IO_WRITE_SAME, /* one block of zeroes over a range */
-	IO_WRITE_SAME_UNMAP, /* the same, the unit may unmap instead */
+	IO_WRITE_SAME, /* repeat one block of zeroes over a range */
+	IO_WRITE_SAME_UNMAP, /* the same, but the LUN may unmap instead */
 };
 
 enum io_state {
-	IO_IDLE,    /* the owner's */
+	IO_IDLE,    /* not started, or finished */
 	IO_FRESH,   /* in worker->fresh: gets a path at the end of this pass */
-	IO_WAITING, /* in map->waiting: no path, or all are full */
-	IO_DELAYED, /* in worker->delayed */
-	IO_CONTESTED, /* the same: met a reservation conflict, waits until the keys were looked at */
-	IO_HELD,    /* in map->ordered only: waits for a proof or for an earlier overlapping one */
-	IO_SENT,    /* the session's */
+	IO_WAITING, /* in map->waiting: no usable path, or all paths are full */
+	IO_DELAYED, /* in worker->delayed: waiting for its retry */
+	IO_CONTESTED, /* in worker->delayed: got RESERVATION CONFLICT; waiting for the key check */
+	IO_HELD, /* only in map->ordered: waiting for a write drain or an earlier overlapping I/O */
+	IO_SENT,    /* submitted to a session */
 };
 
-/** Why a lost write may not go out yet. */
+/** The write drain that an unacknowledged write must wait for before it is resent. */
 struct io_proof {
 	bool pending;
 	uint32_t session_id;
-	uint32_t nexus; /* that may still carry it out */
+	uint32_t nexus; /* the nexus that may still execute the original */
 	uint64_t lun;
-	bool barrier; /* is out: see map->quiet */
+	bool barrier; /* the drain's ORDERED read is outstanding; see map->quiet */
 };
 
-/** Set by the owner before io_start(). */
+/** The operation to perform. The owner sets it before io_start(). */
 struct io_order {
 	enum io_kind kind;
 	bool fua;
 	uint64_t lba;
 	uint32_t blocks;  /* 0 for a flush */
-	uint8_t *data;    /* payload of reads and writes; kept by the owner until done() */
+	uint8_t *data;    /* read or write payload; must stay valid until done() */
 	uint32_t bytes;
 };
 
@@ -62,34 +65,35 @@ struct io {
 	struct io_order order;
 	enum io_state state;
 	struct engine_map *map;
-	/** @error: 0 or a positive errno. May submit @io again. */
+	/** Completion. @error is 0 or a positive errno. May start @io again. */
 	void (*done)(struct worker *worker, struct io *io, int error);
 
 	const void *owner;       /* for map_cancel(); NULL: never cancelled */
 	struct link_task task;
-	struct engine_path *path; /* the last one; NULL before the first choice */
-	uint64_t sequence;       /* grows with each io_start() */
+	struct engine_path *path; /* most recently chosen; NULL before the first choice */
+	uint64_t sequence;       /* increases with each io_start() */
 	uint64_t started_ms;
-	uint64_t sent_ns;        /* the last time */
-	uint64_t deadline_ms;    /* valid once it was retried */
-	uint64_t at_ms;          /* valid while delayed: until; while waiting or held: since */
+	uint64_t sent_ns;        /* time of the most recent send */
+	uint64_t deadline_ms;    /* end of retries; valid if ->retried */
+	uint64_t at_ms;          /* delayed: wake-up time; waiting or held: start time */
 	struct dsm_attempts attempts;
 	bool retried;
 	bool same_path;          /* prefer ->path */
 	bool other_path;         /* avoid ->path */
 	bool ordered;            /* in map->ordered */
 	struct list order_node;
-	uint64_t later_blocks;   /* behind its own, that its owner changes next: in order with it */
+	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
+	uint64_t later_blocks;
 	struct io_proof proof;
-	int given_up;            /* errno to tell as soon as no copy of it can land any more; or 0 */
-	uint8_t parameters[24];  /* of UNMAP */
+	int given_up;            /* errno to report once the write drain is complete; 0: none */
+	uint8_t parameters[24];  /* UNMAP parameter list */
 };
 
-/** How a sent I/O came back. */
+/** The result of a sent I/O. */
 struct io_answer {
 	enum dsm_transport transport;
 	uint8_t status;
-	bool complete; /* all of the data moved */
+	bool complete; /* all data was transferred */
 	const uint8_t *sense;
 	uint32_t sense_length;
 };
@@ -99,56 +103,59 @@ static inline bool io_changes_data(const struct io *io)
 	return io->order.kind != IO_READ && io->order.kind != IO_FLUSH;
 }
 
-/* io.c: the life of an I/O. */
+/* io.c: starting, sending and completing I/O. */
 
-/** Give @io to its map. done() is never called from inside. */
+/** Submit @io to @map. Never calls done() synchronously. */
 void io_start(struct worker *worker, struct engine_map *map, struct io *io);
 
-/** Runs what is in worker->fresh: order, choice, submission to sessions. */
+/** Process worker->fresh: check for overlaps, choose paths and submit to the sessions. */
 void io_run_fresh(struct worker *worker);
 
-/** To the session of io->path, which has room. */
+/** Send @io on the session of io->path, which must have a free slot. */
 void io_send(struct worker *worker, struct io *io);
 
-/** Back to the choice of a path, at the end of this pass. */
+/** Queue @io for path selection at the end of this pass. */
 void io_refresh(struct worker *worker, struct io *io);
 
-/** End it. */
+/** Complete @io with @error (0 or a positive errno). */
 void io_finish(struct worker *worker, struct io *io, int error);
 
-/** End it without an error of its own: a flush tells what has failed since the last one. */
+/** Complete @io successfully. A flush still fails if the map has a deferred error. */
 void io_finish_good(struct worker *worker, struct io *io);
 
-/** Count it off its path, as an error. */
+/** Remove @io from its path's in-flight counters and count an error. */
 void io_take_back(struct io *io);
 
-/** GOOD, and all of the data moved. */
+/** Handle status GOOD with all data transferred. */
 void io_on_good(struct worker *worker, struct io *io);
 
 /* io-scsi.c */
-/** As a SCSI command to io->path's session. */
+/** Encode @io as a SCSI command and submit it to the session of io->path. */
 void io_submit_command(struct worker *worker, struct io *io);
 
-/* retry.c: anything else than GOOD. */
-/** An answer that may be another unit's: it counts for nothing, whatever it says. */
+/* retry.c: handling of every result other than GOOD. */
+/** Resend @io and ignore its response, which may have come from a different LUN. */
 void io_on_doubt(struct worker *worker, struct io *io);
 void io_on_answer(struct worker *worker, struct io *io, const struct io_answer *answer);
-/** The connection is gone. @sent: the target may have seen it. Returns true if it may still land. */
+/**
+ * Handle the loss of @io's connection. @sent: the target may have received the command. Returns
+ * true for a write that the target may still execute.
+ */
 bool io_on_lost(struct worker *worker, struct io *io, bool sent);
 void io_on_delay_timer(void *context, struct timer *timer);
-/** The keys of this map's unit were looked at: send again what waits for it. */
+/** Resend the map's I/O in IO_CONFLICT_WAIT, after the reservation keys have been checked. */
 void io_end_contest(struct worker *worker, struct engine_map *map);
-/** End what is delayed or contested. */
+/** Fail the map's I/O in IO_DELAYED and IO_CONFLICT_WAIT. */
 void io_fail_delayed(struct worker *worker, struct engine_map *map, int error);
 
-/* order.c: overlapping I/O around writes that are sent again. */
+/* order.c: ordering of I/O that overlaps a resent write. */
 void order_add(struct io *io);
 void order_remove(struct worker *worker, struct io *io);
-/** May it start now? False: it stays held in map->ordered. */
+/** Return whether @io may start now. If not, it stays held in map->ordered. */
 bool order_allows(const struct io *io);
-/** Must a new I/O queue behind an ordered one? */
+/** Return whether a new I/O overlaps one in map->ordered and must queue behind it. */
 bool order_conflicts(const struct engine_map *map, const struct io *io);
-/** Start what has become free. */
+/** Requeue the held I/Os that may start now. */
 void order_run(struct worker *worker, struct engine_map *map);
 /** @io may not start: it waits in map->ordered, or fails if the no-path timeout has expired. */
 void order_hold(struct worker *worker, struct io *io);
@@ -156,9 +163,9 @@ void order_hold(struct worker *worker, struct io *io);
 void order_fail(struct worker *worker, struct engine_map *map, int error);
 /** Frees the records that order_fail() has left in a map that is being removed. */
 void order_clear(struct engine_map *map);
-/** What was lost with this nexus and those before it is over; @lun: NULL: of all units. */
+/** Release the unacknowledged writes of @nexus and earlier nexuses. @lun: NULL for all LUNs. */
 void order_proven(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		  uint32_t nexus, const uint64_t *lun);
-/** A barrier is out for what this unit lost with this session, or none is. */
+/** Record whether the write drain's ORDERED read for @lun of this session is outstanding. */
 void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		   uint64_t lun, bool out);

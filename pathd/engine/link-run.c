@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A link at work: read all, parse all, complete all; later one send. */
+/*
+ * The data path of a link: reads, parses and completes all available input, and sends the output
+ * once at the end of the pass.
+ */
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
@@ -9,10 +12,10 @@
 #include "engine.h"
 #include "link.h"
 
-#define LOOKS 8           /* so many make the average time of an answer */
-#define READ_ROUNDS 8     /* of one link in a pass; the others want their turn */
+#define LOOKS 8           /* samples in the moving average of the response time */
+#define READ_ROUNDS 8     /* per link and pass, for fairness to other sockets */
 #define LARGE_IO_BYTES (64u << 10)
-#define LARGE_IO_STAGING_BYTES (4u << 10) /* a header and what a short answer carries */
+#define LARGE_IO_STAGING_BYTES (4u << 10) /* a header plus a short response */
 #define DIRECT_IOVECS 16
 #define SEND_IOVECS 1024  /* IOV_MAX */
 
@@ -26,7 +29,7 @@ void link_submit(struct worker *worker, struct link *link, struct link_task *tas
 	link->load.inflight++;
 	link->load.inflight_bytes += task->bytes;
 	result = iscsi_session_submit(link->session, command, NULL);
-	assert(result == 0); /* the caller made sure of room */
+	assert(result == 0); /* the caller checked for a free slot */
 	(void)result;
 	link_touch(worker, link);
 }
@@ -53,7 +56,7 @@ static void on_timeout(struct worker *worker, struct link *link, uint32_t task)
 	link_down(worker, link, PLANE_DOWN_RECOVERY, &fault);
 }
 
-/** The unit's tasks of all initiators end with it, so it needs leave. */
+/** Send LOGICAL UNIT RESET if lun-reset allows it. It aborts the commands of all initiators. */
 static bool reset_unit(struct link *link, const struct iscsi_management_result *abort)
 {
 	const struct link_task *task = abort->cookie;
@@ -63,14 +66,17 @@ static bool reset_unit(struct link *link, const struct iscsi_management_result *
 						       NULL) >= 0;
 }
 
-/** An abort that worked is no event: its task comes back. So do all tasks before a reset that did. */
+/**
+ * Handle the result of a task management function. A successful abort produces no such event, only
+ * the completion of its task. A successful reset completes all affected tasks first.
+ */
 static void on_management_done(struct worker *worker, struct link *link,
 			       const struct iscsi_management_result *management)
 {
 	struct fault fault = { 0 };
 
 	if (management->function == ISCSI_TASK_ABORT_TASK_SET)
-		return; /* what it did not end has its own time limit */
+		return; /* commands that it missed have their own timeouts */
 	if (management->function == ISCSI_TASK_LUN_RESET && management->cookie) {
 		link_on_reset(worker, link, management);
 		return;
@@ -102,7 +108,7 @@ static void on_async(struct worker *worker, struct link *link,
 	};
 	struct fault fault = { 0 };
 
-	if (async->event == ISCSI_ASYNC_SCSI) /* sense data that no command has asked for */
+	if (async->event == ISCSI_ASYNC_SCSI) /* unsolicited sense data */
 		link_doubt(worker, link);
 	engine_tell_async(worker, link, &told);
 	if (async->event != ISCSI_ASYNC_CONNECTION_DROP && async->event != ISCSI_ASYNC_SESSION_DROP)
@@ -127,7 +133,7 @@ static void on_event(struct worker *worker, struct link *link, const struct iscs
 	switch (event->kind) {
 	case ISCSI_EVENT_NONE:
 	case ISCSI_EVENT_PONG:
-	case ISCSI_EVENT_REJECT: /* of something that is no command: nobody waits for it */
+	case ISCSI_EVENT_REJECT: /* of a PDU other than a command: nothing waits for it */
 		break;
 	case ISCSI_EVENT_TASK_DONE:
 		on_task_done(worker, link, &event->task);
@@ -188,8 +194,8 @@ static void parse(struct worker *worker, struct link *link, const uint8_t *bytes
 }
 
 /*
- * How much may go through the staging buffer. Where I/O is large it takes little more than headers:
- * what follows a header there is payload, which is better read to its place than copied.
+ * Return how many bytes to read into the staging buffer. With large I/O, read little more than a
+ * header, because the payload that follows is better received directly into its buffer than copied.
  */
 static size_t staging_bytes(const struct link *link)
 {
@@ -200,7 +206,7 @@ static size_t staging_bytes(const struct link *link)
 	return WORKER_STAGING_BYTES;
 }
 
-/** One system call. True: there may be more. */
+/** Read with one system call. Returns true if more data may be available. */
 static bool read_once(struct worker *worker, struct link *link)
 {
 	struct iovec iov[DIRECT_IOVECS + 1];
@@ -396,6 +402,6 @@ void links_flush(struct worker *worker)
 
 		list_remove(&link->dirty_node);
 		flush(worker, link);
-		list_remove(&link->dirty_node); /* end_drain() touches it, and it is flushed */
+		list_remove(&link->dirty_node); /* finish_drain() may have marked it dirty again */
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A link's life: attached, draining, down. */
+/* The lifecycle of a link: attach, logout and connection loss. */
 #include "link.h"
 
 #include <errno.h>
@@ -17,11 +17,14 @@
 
 static void set_option(int fd, int level, int option, int value)
 {
-	/* What a socket refuses (a unix socket in a test) it does not need. */
+	/*
+	 * Ignore errors: a socket that rejects an option (a Unix socket in a test) does not need
+	 * it.
+	 */
 	setsockopt(fd, level, option, &value, sizeof(value));
 }
 
-/* How it ends: what the kernel has not sent yet is sent in the background, or dropped (RST). */
+/* Choose whether close() sends the remaining data in the background, or drops it and sends RST. */
 static void set_end(int fd, bool drop)
 {
 	const struct linger linger = { .l_onoff = drop, .l_linger = 0 };
@@ -34,7 +37,10 @@ static void prepare_socket(int fd, const struct plane_session_timers *timers)
 	fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
 	set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
 	set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)timers->path_timeout_ms);
-	/* Also where this process is killed: its successor may write before that has arrived. */
+	/*
+	 * Drop unsent data also if the process is killed: it could arrive after the next daemon's
+	 * writes.
+	 */
 	set_end(fd, true);
 }
 
@@ -130,8 +136,9 @@ static void on_timer(void *context, struct timer *timer)
 }
 
 /*
- * After a Logout the target may still carry out what was under way, and LIO lets the next login not wait
- * for that. So what does not end by itself is lost with its connection, as in any loss.
+ * After a Logout the target may still execute outstanding commands, and LIO does not make the next
+ * login wait for them. So if commands are still outstanding, drop the connection instead, and
+ * handle them as after any connection loss.
  */
 static void on_drain_timer(void *context, struct timer *timer)
 {
@@ -197,9 +204,12 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
 	link_touch(worker, link);
 }
 
-/* ---- a command window that stays closed ---- */
+/* ---- closed command window ---- */
 
-/* The window does not close without a command of ours: so it was closed all the time in between. */
+/*
+ * Only sending a command can close the window. So if it is closed at two checks with no command
+ * outstanding, it was closed all the time in between.
+ */
 static bool is_shut(const struct link *link)
 {
 	return link->state == LINK_OPEN && iscsi_session_outstanding(link->session) == 0 &&
@@ -230,9 +240,12 @@ void link_check_room(struct worker *worker, struct link *link)
 	}
 }
 
-/* ---- the end ---- */
+/* ---- teardown ---- */
 
-/** What the kernel has not sent yet must not arrive later: a late write behind a newer one. */
+/**
+ * Close the socket. Except after a clean logout, discard unsent data, because a delayed write could
+ * overwrite a newer one.
+ */
 static void close_hard(struct link *link)
 {
 	set_end(link->watch.fd, link->end.reason != PLANE_DOWN_LOGOUT ||

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A link: one attached session, its socket and what goes over it. Made by the loop, run by the
- * I/O thread, and given back to the loop when the connection has ended.
+ * A link is one attached session in the engine: its socket, its iSCSI state and its outstanding
+ * commands. The main loop creates it, the I/O thread runs it, and it returns to the main loop after
+ * the connection has closed.
  */
 #pragma once
 
@@ -17,16 +18,16 @@
 #include "counters.h"
 #include "worker.h"
 
-#define LINK_SPARE_SLOTS 8 /* for single commands, when I/O fills all others */
+#define LINK_SPARE_SLOTS 8 /* reserved for single commands, because I/O may fill all other slots */
 
-/** A SCSI command on a link; embedded in what wants it carried out. */
+/** A SCSI command on a link. Embedded in the object that submits it. */
 struct link_task {
-	/** Ended. May submit again. */
+	/** Called on completion. May submit again. */
 	void (*done)(struct worker *worker, struct link_task *task,
 		     const struct iscsi_task_result *result);
-	/** The connection ended first; @link is not usable any more. */
+	/** Called instead if the connection closes first. @link is no longer usable. */
 	void (*lost)(struct worker *worker, struct link_task *task, struct link *link, bool sent);
-	uint32_t bytes; /* of data; for the load */
+	uint32_t bytes; /* data length, for load accounting */
 	uint64_t lun;   /* set by link_submit() */
 };
 
@@ -37,28 +38,31 @@ enum link_state {
 	LINK_DOWN,
 };
 
-/** Fewer wake-ups at depth. */
+/** State for coalescing receive wake-ups at high queue depth; see coalesce.c. */
 struct link_coalescing {
 	bool allowed;
 	uint32_t bound_us;
-	uint32_t low_water; /* as set on the socket; 1: wake for each byte */
-	bool stalled;        /* the guard fired in vain, and nothing has come since */
-	uint64_t stalled_at; /* bytes received then */
+	uint32_t low_water; /* current SO_RCVLOWAT; 1: wake for every byte */
+	bool stalled;        /* the guard timer found no data, and none has arrived since */
+	uint64_t stalled_at; /* bytes_received at that time */
 	struct timer guard;
 };
 
-/** Units that lost writes, each once; more than fit are only counted. */
+/** The distinct LUNs with unacknowledged writes. LUNs that do not fit are only counted. */
 struct link_lost {
 	size_t count;
 	uint64_t luns[PLANE_LOST_MAX];
 };
 
-/** How long answers take, from what waits in each pass: nothing is noted for each command. */
+/**
+ * Estimates the response time from the number of commands in flight in each pass, so that no
+ * per-command timestamp is needed.
+ */
 struct link_pace {
-	uint64_t since_ns;  /* the last look, and then */
+	uint64_t since_ns;  /* time of the last sample, which recorded ->inflight */
 	uint32_t inflight;
-	uint32_t answered;  /* from here on since the last answers were counted */
-	uint64_t waited_ns; /* all commands together */
+	uint32_t answered;  /* responses since the average was last updated */
+	uint64_t waited_ns; /* total waiting time of all commands since then */
 };
 
 struct link_end {
@@ -67,55 +71,56 @@ struct link_end {
 	struct link_lost lost;
 };
 
-/** What the loop is told of the target's words; a target may send any number. */
+/** Bounds the notifications to the main loop, because a target can send any number of events. */
 struct link_news {
 	struct news doubt;
-	uint64_t doubts;       /* the last one that it heard of here */
+	uint64_t doubts;       /* latest revalidation number that this link triggered */
 	uint32_t asyncs_told;  /* written by the I/O thread */
-	uint32_t asyncs_heard; /* written by the loop */
+	uint32_t asyncs_heard; /* written by the main loop */
 };
 
-/** How often I/O to the target's units was held of late because one said that LUNs had changed. */
+/** Rate limit for pausing a target's I/O because a LUN reported a change of the LUN inventory. */
 struct link_unrest {
 	uint64_t since_ms;
 	uint32_t holds;
-	bool due; /* one said so too soon after these */
+	bool due; /* a report exceeded the limit and is still to be handled */
 };
 
 struct link {
 	struct watch watch;
 	struct grave grave;
 	struct list node; /* in worker->open_links */
-	struct message message; /* to the I/O thread, later to the loop */
+	struct message message; /* passes the link to the I/O thread, and later back */
 	uint32_t session_id;
 	uint32_t nexus;
 	uint32_t slots;
-	uint32_t target; /* those of one target share its doubts; 0: it shares none */
-	uint64_t doubts; /* the last one; see plane.h */
+	uint32_t target; /* links with the same number are revalidated together; 0: none */
+	uint64_t doubts; /* latest LUN revalidation number; see plane.h */
 	struct link_unrest unrest;
 	struct link_news news;
-	bool in_use;     /* a map has chosen it since */
+	bool in_use;     /* a map has selected this link since that revalidation began */
 	enum link_state state;
 	bool timers_reserved;
-	bool lun_reset; /* allowed */
+	bool lun_reset; /* LOGICAL UNIT RESET is allowed after a failed abort */
 	struct iscsi_session *session;
 	struct plane_session_timers timers;
 	struct policy_nexus_load load;
 	struct link_pace pace;
 	struct list dirty_node; /* in worker->dirty_links: to be ticked and flushed */
-	struct list calls;      /* single commands without a slot yet */
-	struct list resets;     /* of units, asked for and not answered */
-	struct timer timer;     /* the session's next deadline, or sooner */
+	struct list calls;      /* single commands waiting for a slot */
+	struct list resets;     /* outstanding LUN resets */
+	struct timer timer;     /* fires no later than the session's next deadline */
 	struct timer drain_timer;
-	uint64_t shut_ms; /* since then somebody waits and the target lets nothing in; 0: nobody does */
+	/* since when commands have waited for a closed command window; 0: none wait */
+	uint64_t shut_ms;
 	struct link_coalescing coalescing;
-	struct session_counters *counters; /* the loop's, for ever */
+	struct session_counters *counters; /* owned by the main loop; outlive the link */
 	struct link_end end;               /* valid in LINK_DOWN */
 };
 
 /* link.c */
 
-/** Takes @fd in every case. 0 or a negative errno in @fault. */
+/** Create a link. Takes @fd even on failure. Returns 0, or a negative errno in @fault. */
 int link_new(const struct plane_session_config *config, const struct iscsi_negotiated *negotiated,
 	     int fd, struct link **out, struct fault *fault);
 void link_free(struct link *link);
@@ -123,19 +128,20 @@ void link_start(struct worker *worker, struct link *link);
 void link_retime(struct worker *worker, struct link *link,
 		 const struct plane_session_timers *timers);
 void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms);
-/** Close it now, take back what it carried, tell the loop. @fault is copied. */
+/** Close the connection, recover its commands and notify the main loop. @fault is copied. */
 void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	       const struct fault *fault);
-/** A write to this unit was lost with the link, and may still land. */
+/** Record that @lun has an unacknowledged write, which the target may still execute. */
 void link_note_lost(struct link *link, uint64_t lun);
 /**
- * Somebody waits for room. Commands on their way have clocks of their own; but a target that has
- * answered all and opens its command window no more would keep who waits for ever.
+ * Start the closed-window timeout if a command is waiting for a slot and none is outstanding.
+ * Outstanding commands have their own timeouts. But a target that has responded to all commands and
+ * keeps its command window closed would block the waiting ones indefinitely.
  */
 void link_await_room(struct worker *worker, struct link *link);
-/** Where ->shut_ms is set: is it time to give the session up? */
+/** Drop the connection if the closed-window timeout has expired. Needs ->window_closed_ms set. */
 void link_check_room(struct worker *worker, struct link *link);
-/** The thread ended: all down. */
+/** Close all links, after the I/O thread has exited. */
 void links_stop(struct worker *worker);
 
 /* link-run.c */
@@ -143,18 +149,18 @@ void links_stop(struct worker *worker);
 void link_on_ready(struct worker *worker, struct watch *watch, uint32_t events);
 void link_on_guard(void *context, struct timer *timer);
 void links_flush(struct worker *worker);
-/** Tick and flush it at the end of this pass. */
+/** Schedule the link's timer processing and output for the end of this pass. */
 static inline void link_touch(struct worker *worker, struct link *link)
 {
 	if (list_empty(&link->dirty_node))
 		list_append(&worker->dirty_links, &link->dirty_node);
 }
 
-/** Submit; there is room. */
+/** Submit a command. The session must have a free slot. */
 void link_submit(struct worker *worker, struct link *link, struct link_task *task,
 		 struct iscsi_command *command);
 
-/** Was it ended by a reset that was asked for? Then the path is as good as before. */
+/** Return whether a reset that pathd requested aborted the command. That is no path failure. */
 static inline bool link_reset_ended(const struct link *link, const struct iscsi_task_result *result)
 {
 	if (result->outcome != ISCSI_OUTCOME_ABORTED)
@@ -168,7 +174,7 @@ static inline bool link_admits(const struct link *link, uint32_t nexus)
 	return link && link->state == LINK_OPEN && link->nexus == nexus;
 }
 
-/** Was the unit of a path asked who it is since the last doubt? */
+/** Return whether the path's WWID has been verified since the last LUN revalidation began. */
 static inline bool link_trusts(const struct link *link, const struct plane_path *path)
 {
 	return path->doubts >= link->doubts;
@@ -190,25 +196,25 @@ static inline struct link *link_of_load(const struct policy_nexus_load *load)
 }
 
 /* doubt.c */
-/** The LUNs of this link's target may lead to other units: nothing more is sent to any. */
+/** Start LUN revalidation: pause I/O to the whole target, whose LUN mapping may have changed. */
 void link_doubt(struct worker *worker, struct link *heard);
-/** The same if a unit has said so here. */
+/** Start LUN revalidation if the events in @rule require it. */
 void link_hear(struct worker *worker, struct link *heard, const struct dsm_rule *rule);
-/** The same if that was that LUNs have changed: at once, or after some calm. */
+/** Start LUN revalidation for a changed LUN inventory, now or when the rate limit allows. */
 void link_hear_luns(struct worker *worker, struct link *heard);
-/** May I/O be held once more by such a word? Else it is ->due. */
+/** Return whether the rate limit allows another revalidation now. If not, sets ->due. */
 bool unrest_allows(struct link_unrest *unrest, uint64_t now_ms);
 
 /* coalesce.c */
 
-/** After a flush: how many bytes must be there before the socket wakes us? */
+/** After a flush, set the number of bytes that must arrive before the socket wakes the thread. */
 void link_coalesce(struct worker *worker, struct link *link);
-/** The guard timer fired, and nothing had come. */
+/** Suspend coalescing, because the guard timer fired and no data had arrived. */
 void link_stop_coalescing(struct link *link);
 
 /* command.c */
 void link_submit_calls(struct worker *worker, struct link *link);
-/** The connection is gone. */
+/** Fail the queued single commands and resets after the connection has closed. */
 void link_end_calls(struct worker *worker, struct link *link);
 void link_on_reset(struct worker *worker, struct link *link,
 		   const struct iscsi_management_result *management);

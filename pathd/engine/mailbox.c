@@ -58,7 +58,10 @@ void mailbox_post(struct mailbox *mailbox, struct message *message)
 	*mailbox->last = message;
 	mailbox->last = &message->next;
 	pthread_mutex_unlock(&mailbox->lock);
-	/* Cannot fail: the counter of an eventfd that is read at all never comes near its limit. */
+	/*
+	 * The write cannot fail: the counter of an eventfd that is being read never nears its
+	 * limit.
+	 */
 	if (was_empty && write(mailbox->fd, &one, sizeof(one)) < 0)
 		return;
 }
@@ -87,7 +90,10 @@ void mailbox_drain(struct mailbox *mailbox, void *context)
 	struct message *message;
 	uint64_t count;
 
-	/* First the eventfd, then the queue: what is posted in between wakes us once more. */
+	/*
+	 * Read the eventfd before the queue, so that a message posted in between causes another
+	 * wake-up.
+	 */
 	if (read(mailbox->fd, &count, sizeof(count)) < 0 && errno != EAGAIN)
 		return;
 	message = take_all(mailbox);

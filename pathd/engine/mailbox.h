@@ -5,46 +5,47 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-/** Embedded first in a bigger struct; run() owns it from then on. */
+/** Embedded as the first member of a larger struct. Once posted, it belongs to run(). */
 struct message {
 	struct message *next;
-	/** Called in the receiving thread; @context is that of mailbox_drain(). */
+	/** Called in the receiving thread, with the @context passed to mailbox_drain(). */
 	void (*run)(void *context, struct message *message);
-	/** Called instead when the mailbox is closed with the message in it. */
+	/** Called instead of run() if the mailbox is closed with the message still queued. */
 	void (*discard)(struct message *message);
 };
 
 /**
- * News of which only the last counts: one message for all of them, however long nobody reads it.
- * Embedded in what it tells of, which stays until a later message has run.
+ * A coalesced notification, for state of which only the latest value matters. At most one message
+ * is queued, however long the reader takes. It is embedded in the object that it reports on, and
+ * that object must stay valid until a later message has run.
  */
 struct news {
 	struct message message;
-	bool posted; /* and not read yet */
+	bool posted; /* queued and not yet read */
 };
 
 struct mailbox {
 	pthread_mutex_t lock;
 	struct message *first;
 	struct message **last;
-	int fd; /* readable when there is something */
+	int fd; /* eventfd: readable when messages are queued */
 };
 
 /** Returns 0 or a negative errno. */
 int mailbox_open(struct mailbox *mailbox);
 
-/** What is still in it is discarded. No thread may post any more. */
+/** Close the mailbox and discard queued messages. No thread may post afterwards. */
 void mailbox_close(struct mailbox *mailbox);
 
-/** Any thread. Takes the message over. Messages run in the order they were posted. */
+/** Post @message from any thread and transfer its ownership. Messages run in posting order. */
 void mailbox_post(struct mailbox *mailbox, struct message *message);
 
-/** The same, unless it is on its way already. What it tells of is written before. */
+/** Post @news unless it is already queued. Write the state that it reports first. */
 void mailbox_post_news(struct mailbox *mailbox, struct news *news,
 		       void (*run)(void *context, struct message *message));
 
-/** In run(), before it looks at what there is to tell. */
+/** Allow @news to be posted again. Call it in run(), before reading the reported state. */
 void news_read(struct news *news);
 
-/** The reader: run all there is. */
+/** Run all queued messages in the receiving thread. */
 void mailbox_drain(struct mailbox *mailbox, void *context);

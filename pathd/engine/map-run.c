@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A map in the I/O thread: it comes, and it goes when its last I/O is back. */
+/* Adds maps to the I/O thread, and removes them once their last I/O has completed. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -12,7 +12,7 @@
 void map_add(struct worker *worker, struct engine_map *map)
 {
 	if (timers_reserve(&worker->timers, 2) < 0)
-		return; /* not served; the next table tries again */
+		return; /* the map is not served; the next table retries */
 	list_append(&worker->maps, &map->node);
 	map_rebuild(worker, map);
 	service_describe(map);
@@ -86,7 +86,7 @@ void map_refuse(struct worker *worker, struct engine_map *map, int error)
 void map_end(struct worker *worker, struct engine_map *map)
 {
 	map->removed = true;
-	if (list_empty(&map->node)) { /* it never started */
+	if (list_empty(&map->node)) { /* map_add() never succeeded */
 		map->grave.free = give_back;
 		worker_bury(worker, &map->grave);
 		return;

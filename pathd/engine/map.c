@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The loop's side of maps: tables made and published, maps made and removed. */
+/* The main loop's side of maps: creates, renames and removes them, and publishes their tables. */
 #include "map.h"
 
 #include <errno.h>
@@ -17,7 +17,7 @@
 
 #define SOCKET_BACKLOG 64
 
-/** "Look at this map": its table is new, or it is to go. */
+/** Message for the I/O thread: add a map, reread its table or remove it. */
 struct map_order {
 	struct message message;
 	struct engine_map *map;
@@ -47,7 +47,7 @@ static void free_tablep(struct engine_table **table)
 	free_table(*table);
 }
 
-/* NULL: no memory for a path that was not there before. */
+/* Returns NULL if the counters of a new path cannot be allocated. */
 static struct engine_table *new_table(struct plane *plane, const struct plane_map_config *config,
 				      struct engine_map *map)
 {
@@ -68,7 +68,7 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 	for (size_t i = 0; i < config->path_count; i++) {
 		struct table_path *path = &table->paths[table->path_count];
 
-		/* Nothing is gained here by keeping one ready. */
+		/* The engine gains nothing from keeping unusable paths in the table. */
 		if (!config->paths[i].usable)
 			continue;
 		path->path = config->paths[i];
@@ -153,7 +153,7 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot make a socket: %s", strerror(errno));
-	/* A predecessor's: a daemon that was killed leaves it behind. */
+	/* Remove a stale socket that a killed daemon has left behind. */
 	unlink(path);
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
 	    chmod(path, plane->nbd.socket_mode) < 0 || listen(fd, SOCKET_BACKLOG) < 0)
@@ -273,7 +273,7 @@ static void run_remove(void *context, struct message *message)
 	free(order);
 }
 
-/* Cannot fail: a map that is removed or blocked must not go on for want of memory. */
+/* Must not fail: a removed or blocked map must not keep serving I/O because memory is short. */
 static void post_order(struct plane *plane, struct engine_map *map,
 		       void (*run)(void *context, struct message *message))
 {
@@ -299,18 +299,18 @@ static int create(struct plane *plane, const struct plane_map_config *config, st
 		return fault->code;
 	list_append(&plane->maps, &map->loop_node);
 	hash_put(&plane->maps_by_id, &map->by_id, hash_number(map->map_id));
-	post_order(plane, take(map), run_add); /* the I/O thread's, and the list's */
+	post_order(plane, take(map), run_add); /* now owned by the I/O thread, and in plane->maps */
 	return 0;
 }
 
-/* ---- other names ---- */
+/* ---- renaming ---- */
 
-/** From the loop to the I/O thread. */
+/** Passes a map's new names from the main loop to the I/O thread. */
 struct naming {
 	struct message message;
 	struct engine_map *map;
 	struct map_names names;
-	int listener_fd; /* of the new name's socket; -1: the name is the same */
+	int listener_fd; /* socket for the new name; -1: the primary name is unchanged */
 };
 
 static void discard_naming(struct message *message)
@@ -332,7 +332,7 @@ static void run_naming(void *context, struct message *message)
 	discard_naming(message);
 }
 
-/* The new socket is there before the old one goes; clients that are connected stay. */
+/* Create the new socket before removing the old one. Connected clients are not affected. */
 static int move_socket(struct plane *plane, struct engine_map *map, const char *name, int *out,
 		       struct fault *fault)
 {

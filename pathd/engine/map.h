@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A map in the engine. The loop publishes immutable tables under RCU; the I/O thread derives
- * from the newest one what it needs for each I/O: the candidates of the group in use.
+ * A map in the engine. The main loop publishes immutable tables under RCU. From the newest table
+ * the I/O thread derives the candidates for path selection: the usable paths of the active path
+ * group.
  */
 #pragma once
 
@@ -27,11 +28,12 @@ struct io;
 
 struct table_path {
 	struct plane_path path;
-	struct path_counters *counters; /* a reference */
+	struct path_counters *counters; /* holds a reference */
 };
 
 /*
- * ThreadSanitizer does not see the ordering that RCU gives: tell it where a table changes hands.
+ * ThreadSanitizer does not see the ordering that RCU provides, so annotate each point where a table
+ * passes between threads.
  */
 #if defined(__SANITIZE_THREAD__)
 #define MAP_TSAN 1
@@ -61,7 +63,7 @@ struct map_reservation {
 	uint32_t checks;
 };
 
-/** What the loop publishes; never changed afterwards; freed by call_rcu(). */
+/** The table that the main loop publishes. Immutable; freed through call_rcu(). */
 struct engine_table {
 	struct rcu_head rcu;
 	struct plane_unit unit;
@@ -75,29 +77,29 @@ struct engine_table {
 	struct table_path paths[];
 };
 
-/** A path as the I/O thread knows it. */
+/** The I/O thread's state of a path. */
 struct engine_path {
 	struct plane_path config;
-	struct path_counters *counters; /* a reference */
+	struct path_counters *counters; /* holds a reference */
 	bool listed;       /* in the newest table */
-	bool failed;       /* by a verdict; until it is admitted anew */
-	bool contested;    /* met a reservation conflict; until then too */
-	uint32_t holders;  /* I/Os whose ->path this is */
-	uint64_t next_lba; /* kept here while it is no candidate */
-	const struct dsm_rule *told; /* the last verdict reported, and when */
+	bool failed;       /* failed by an I/O error, until a table enables it again */
+	bool contested;    /* got RESERVATION CONFLICT; cleared with ->failed */
+	uint32_t holders;  /* number of I/Os whose ->path points here */
+	uint64_t next_lba; /* saved while the path is not a candidate */
+	const struct dsm_rule *told; /* the last I/O result reported, at ->reported_ms */
 	uint64_t told_ms;
 	struct list node;  /* in map->paths */
 };
 
-/** A path's turn, of policies that spread the I/O. */
+/** A run of consecutive I/Os on one path, for the policies that spread the load. */
 struct map_turn {
 	size_t index;
-	uint32_t ios_left;   /* of rr_min_io; round robin */
-	uint32_t bytes_left; /* for small I/Os of the same pass */
-	uint64_t pass_ns;    /* in which it began */
+	uint32_t ios_left;   /* rest of rr_min_io; round robin only */
+	uint32_t bytes_left; /* budget for small I/Os in the same pass */
+	uint64_t pass_ns;    /* clock value of the pass in which the run began */
 };
 
-/** What each choice needs, rebuilt when a table or a session changes. */
+/** Input for path selection. Rebuilt when a table or a session changes. */
 struct map_choice {
 	const struct policy_ops *policy;
 	size_t count; /* 0: no usable path */
@@ -108,20 +110,20 @@ struct map_choice {
 	_Alignas(uint64_t) uint8_t memory[POLICY_MEMORY_MAX];
 };
 
-/** The names a map is served under; [0] is the one told. */
+/** The export names of a map. [0] is the name reported to clients. */
 struct map_names {
 	size_t count;
 	char text[NBD_NAMES_MAX][PLANE_NAME_MAX];
 };
 
-/** The NBD side. */
+/** The NBD server state of a map. */
 struct map_service {
-	const struct plane_nbd *rules; /* the plane's */
+	const struct plane_nbd *rules; /* the engine's NBD settings */
 	struct watch listener;
-	struct timer accept_timer; /* runs while nobody can be let in */
+	struct timer accept_timer; /* armed while accepting is paused after an error */
 	struct list clients;
 	struct list full_node; /* in worker->full_maps */
-	const char *full;      /* why clients are turned away; NULL: they are not. The loop reads it */
+	const char *full; /* why new clients are rejected, or NULL; also read by the main loop */
 	struct nbd_export export;
 	struct map_names names;
 };
@@ -131,51 +133,54 @@ struct engine_no_path {
 	uint32_t timeout_ms;
 	bool starved;
 	bool expired;
-	uint64_t since_ns; /* starved */
+	uint64_t since_ns; /* when the last path was lost; valid if ->starved */
 	struct timer timer;
 };
 
 struct engine_map {
-	/* the loop's; constant after creation but for ->table */
+	/* Owned by the main loop. The I/O thread reads ->map_id and ->table. */
 	uint32_t map_id;
-	struct engine_table *table;        /* RCU: written by the loop */
-	struct path_counters *known_paths; /* also of paths that are down now */
+	struct engine_table *table;        /* RCU-protected; written by the main loop */
+	struct path_counters *known_paths; /* includes paths that are currently down */
 	char *socket_path;
-	struct map_names names;     /* as published last */
+	struct map_names names;     /* as last published */
 	struct list loop_node;
 	struct hash_node by_id;
 	struct map_counters counters; /* written by the I/O thread */
 	struct news clients_news;
-	bool told_full; /* the manager knows that clients are turned away */
+	bool told_full; /* the manager has been notified that clients are rejected */
 
-	/* the I/O thread's */
+	/* Owned by the I/O thread. */
 	struct list node;
 	struct grave grave;
-	struct message message;     /* back to the loop */
+	struct message message;     /* returns the map to the main loop */
 	bool removed;
-	int refusal;                /* errno of all I/O: removed or blocked; 0: it is taken */
-	bool deferred_error;        /* met since the last flush, which must tell it */
-	bool write_same_refused;    /* the unit has it in its list and not in its head */
+	int refusal; /* errno for all I/O if removed or blocked; 0: I/O is accepted */
+	bool deferred_error;        /* the next flush must report an earlier error */
+	bool write_same_refused;    /* the LUN advertises WRITE SAME but rejects it */
 	struct plane_unit unit;
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;
 	struct map_reservation reservation;
-	struct list waiting;        /* struct io; first come, first served */
+	struct list waiting;        /* struct io, in FIFO order */
 	struct list waiting_node;   /* in worker->waiting_maps */
-	struct list ordered;        /* struct io by sequence; see order.c */
+	struct list ordered;        /* struct io, sorted by sequence; see order.c */
 	struct list undrained;      /* struct undrained_write; see order.c */
 	uint32_t held;              /* of ->ordered, not started */
-	bool quiet;                 /* nothing is sent: a barrier waits for what is on its way */
+	bool quiet;                 /* send no I/O: a write drain's ORDERED read is outstanding */
 	struct map_service service;
 	struct dsm_retries retries;
 };
 
-/* map.c: the loop's side */
+/* path-counters.c and map.c: the main loop's side */
 struct path_counters *path_counters_find(const struct engine_map *map, uint32_t path_id);
-/** A reference to the path's counters, which are made if need be; NULL: no memory. */
+/** Find or create the path's counters and take a reference. NULL: out of memory. */
 struct path_counters *path_counters_know(struct engine_map *map, uint32_t path_id);
-/** Paths that ended for good are not told apart from those that are down: drop them when many. */
+/**
+ * Drop the counters of unlisted paths once there are too many. The engine cannot distinguish a
+ * removed path from one that is only down.
+ */
 void path_counters_forget(struct engine_map *map);
 void path_counters_forget_all(struct engine_map *map);
 struct path_counters *path_counters_get(struct path_counters *counters);
@@ -184,48 +189,55 @@ void engine_map_free(struct engine_map *map);
 
 /* map-run.c: the I/O thread's side */
 void map_add(struct worker *worker, struct engine_map *map);
-/** The table is new. */
+/** Apply a newly published table. */
 void map_refresh(struct worker *worker, struct engine_map *map);
-/** Answer what can be answered, let the rest come back, then give it to the loop to be freed. */
+/** Begin removing the map: fail waiting I/O, wait for sent I/O, then let the main loop free it. */
 void map_end(struct worker *worker, struct engine_map *map);
-/** From now on all I/O ends with @error, also what waits for whatever it may be. */
+/** Fail all queued, delayed, held and future I/O with @error. */
 void map_refuse(struct worker *worker, struct engine_map *map, int error);
-/** Given back as soon as a removed map has no I/O and no clients any more. */
+/**
+ * If the map is removed and has no I/O and no clients left, pass it to the main loop to be freed.
+ */
 void map_settle(struct worker *worker, struct engine_map *map);
-/** The thread ended: all I/O, links, clients and maps. */
+/** After the I/O thread has exited, shut down all I/O, links, clients and maps. */
 void maps_stop(struct worker *worker);
 
 /* choose.c */
 
-/** Derive the candidates anew. Waiting I/O is started. */
+/** Reread the table, rebuild the candidates and start waiting I/O. */
 void map_rebuild(struct worker *worker, struct engine_map *map);
 
-/** After a session came, went or began to drain: rebuild the maps that use it. */
+/**
+ * Rebuild the candidates of the maps that use a session that attached, closed or began to drain.
+ */
 void maps_on_session(struct worker *worker, uint32_t session_id);
 
-/** Units are to say who they are: no map chooses them meanwhile. */
+/** Remove the paths that are waiting for LUN revalidation from the candidates of all maps. */
 void maps_on_doubt(struct worker *worker);
 
-/** A verdict failed the path. */
+/** Stop using @path after an I/O error. */
 void map_fail_path(struct worker *worker, struct engine_map *map, struct engine_path *path);
 
-/** Sets io->path to a path with room; false: all are full. choice.count >= 1. */
+/** Set io->path to a candidate with a free slot; false if all are full. Needs choice.count >= 1. */
 bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns);
 
-/** I/O waits, as all candidates are full. */
+/** Call link_watch_window() for each candidate, because all are full and I/O is waiting. */
 void map_await_room(struct worker *worker, const struct engine_map *map);
 
 void path_hold(struct io *io, struct engine_path *path);
 void path_drop(struct io *io);
 
-/* queue.c: no usable path. */
-/** Start what waits, as soon as there is room. */
+/* queue.c: I/O that waits for a path. */
+/** Schedule the map's waiting I/O to start as soon as a slot is free. */
 void map_wake(struct worker *worker, struct engine_map *map);
 void map_starve(struct worker *worker, struct engine_map *map);
 void map_feed(struct worker *worker, struct engine_map *map);
-/** I/O for which no path was found, or none with room. */
+/** Queue @io because the map has no usable path or no free slot. */
 void map_wait(struct worker *worker, struct io *io);
 void maps_run_waiting(struct worker *worker);
 void map_fail_waiting(struct worker *worker, struct engine_map *map, int error);
-/** The owner is gone: what waits without having been sent ends; nobody was told it was done. */
+/**
+ * Cancel the waiting I/O of a departed @owner, unless it has been sent before. This is safe because
+ * it was never reported as complete.
+ */
 void map_cancel(struct worker *worker, struct engine_map *map, const void *owner);

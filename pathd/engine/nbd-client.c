@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A client's bytes: handshake, then requests in batches. */
+/* Reads and parses the input of NBD clients: first the handshake, then batches of requests. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +10,8 @@
 #include "map.h"
 #include "nbd-server.h"
 
-#define READ_ROUNDS 4 /* of one client in a pass; the others want their turn */
-#define TAILS_BYTES ((size_t)32 << 20) /* our limit: what was read of all clients, and not parsed */
+#define READ_ROUNDS 4 /* per client and pass, for fairness to other sockets */
+#define TAILS_BYTES ((size_t)32 << 20) /* our limit: unparsed input of all clients together */
 
 void client_drop_tail(struct worker *worker, struct nbd_client *client)
 {
@@ -22,7 +22,7 @@ void client_drop_tail(struct worker *worker, struct nbd_client *client)
 	input->tail_bytes = 0;
 }
 
-/** Keep what is not parsed yet. False: no memory. */
+/** Save unparsed input as the client's tail. Returns false if out of memory. */
 static bool keep_tail(struct worker *worker, struct nbd_client *client, const uint8_t *bytes,
 		      size_t length)
 {
@@ -39,7 +39,7 @@ static bool keep_tail(struct worker *worker, struct nbd_client *client, const ui
 	return true;
 }
 
-/** To the staging buffer. Returns how much it is. */
+/** Copy the tail to the staging buffer and return its length. */
 static size_t unpack_tail(struct worker *worker, const struct nbd_client *client)
 {
 	const struct client_input *input = &client->input;
@@ -49,7 +49,7 @@ static size_t unpack_tail(struct worker *worker, const struct nbd_client *client
 	return input->tail_bytes;
 }
 
-/* What it asks for now would only lie there until a path comes back. */
+/* Return whether the client's map is queueing I/O until a path recovers. */
 static bool is_stranded(const struct nbd_client *client)
 {
 	const struct engine_map *map = client->map;
@@ -58,10 +58,13 @@ static bool is_stranded(const struct nbd_client *client)
 }
 
 /*
- * Nobody gets more than he leaves to the others. So those who ask and do not take the answers keep some of
- * the memory for long, but never all. Maps without a path leave half of it to the others, however many
- * clients they have. While somebody has none, since his request is too large for what is left, the others
- * have one request at a time.
+ * Return whether the client may allocate a buffer for @wire.
+ *   - A client may hold no more memory than it leaves free. Clients that do not read their replies
+ *     can then tie up part of the memory, but never all of it.
+ *   - Clients of maps without a usable path leave half of the memory to other maps, however many
+ *     such clients there are.
+ *   - While a client that holds no memory is waiting because its request is too large, the other
+ *     clients get one request at a time.
  */
 static bool has_memory(const struct worker *worker, const struct nbd_client *client,
 		       const struct nbd_request *wire)
@@ -78,8 +81,9 @@ static bool has_memory(const struct worker *worker, const struct nbd_client *cli
 }
 
 /*
- * Who holds some may go on with one of its own answers. But if it takes none before all that it sends was
- * taken, only memory of others helps.
+ * Select the wait list. A client that holds memory can usually continue once one of its own replies
+ * is sent. But it may read no replies until all its requests have been read, and then it depends on
+ * memory that other clients release.
  */
 static struct list *line_of(struct worker *worker, const struct nbd_client *client)
 {
@@ -88,7 +92,7 @@ static struct list *line_of(struct worker *worker, const struct nbd_client *clie
 	return client->buffer_bytes > 0 ? &worker->holding_clients : &worker->starved_clients;
 }
 
-/** Behind those who wait already. */
+/** Append the client to the appropriate wait list, unless it is already in it. */
 static void stand_in_line(struct worker *worker, struct nbd_client *client)
 {
 	struct list *line = line_of(worker, client);
@@ -100,11 +104,13 @@ static void stand_in_line(struct worker *worker, struct nbd_client *client)
 	list_append(line, &client->line_node);
 }
 
-/** May it begin now? Else the client reads no more until some of what it asked for is answered. */
+/** Return whether the request may start now. If not, pause the client until resources are free. */
 static bool has_room(struct worker *worker, struct nbd_client *client,
 		     const struct nbd_request *wire, enum nbd_error error)
 {
-	/* One of its own answers lets it go on. Memory would not: it is not to be woken by that. */
+	/*
+	 * Only one of its own replies can lift this limit, so do not put it on a memory wait list.
+	 */
 	if (client->requests >= CLIENT_REQUESTS_MAX) {
 		client->paused = true;
 		return false;
@@ -153,7 +159,7 @@ static void end_filling(struct worker *worker, struct nbd_client *client)
 	request_start(worker, request);
 }
 
-/** Payload of a write, from the staging buffer. Returns the bytes taken. */
+/** Copy write payload from the staging buffer. Returns the number of bytes consumed. */
 static size_t fill(struct worker *worker, struct nbd_client *client, const uint8_t *in,
 		   size_t length)
 {
@@ -167,7 +173,7 @@ static size_t fill(struct worker *worker, struct nbd_client *client, const uint8
 	return bytes;
 }
 
-/** One step of the transmission phase; 0: the rest must wait. */
+/** Parse one step of the transmission phase. Returns the bytes consumed; 0 stops parsing. */
 static size_t take_request(struct worker *worker, struct nbd_client *client, const uint8_t *in,
 			   size_t length)
 {
@@ -201,7 +207,7 @@ static size_t take_request(struct worker *worker, struct nbd_client *client, con
 	return NBD_REQUEST_BYTES;
 }
 
-/** One step of the handshake; 0: the rest must wait. */
+/** Parse one step of the handshake. Returns the bytes consumed; 0 stops parsing. */
 static size_t take_option(struct worker *worker, struct nbd_client *client, const uint8_t *in,
 			  size_t length)
 {
@@ -211,7 +217,7 @@ static size_t take_option(struct worker *worker, struct nbd_client *client, cons
 						      &client->map->service.export, in, length,
 						      &consumed, out, &out_bytes);
 
-	/* The answers to all options a client may ask fit into the socket's buffer. */
+	/* The replies to all options that a client may send fit into the socket buffer. */
 	if (out_bytes && send(client->watch.fd, out, out_bytes, MSG_DONTWAIT | MSG_NOSIGNAL) !=
 				 (ssize_t)out_bytes) {
 		client_close(worker, client);
@@ -226,7 +232,7 @@ static size_t take_option(struct worker *worker, struct nbd_client *client, cons
 	return consumed;
 }
 
-/** Parse @length bytes at @in; what is left becomes the tail. */
+/** Parse @length bytes at @in, and save the remainder as the tail. */
 static void parse(struct worker *worker, struct nbd_client *client, const uint8_t *in,
 		  size_t length)
 {
@@ -248,7 +254,7 @@ static void parse(struct worker *worker, struct nbd_client *client, const uint8_
 		client_close(worker, client);
 }
 
-/** Reads once; returns the bytes asked for and read, or false when there is nothing more to do. */
+/** Read and parse once. Returns true if the buffers were filled, so more data may be available. */
 static bool read_once(struct worker *worker, struct nbd_client *client)
 {
 	struct client_input *input = &client->input;
@@ -291,7 +297,7 @@ static bool reads(const struct nbd_client *client)
 	       (client->state == CLIENT_HANDSHAKE || client->state == CLIENT_TRANSMISSION);
 }
 
-/** Stop or start to listen to the socket, as the state wants. */
+/** Enable or disable EPOLLIN according to the client's state. */
 static void update_interest(struct worker *worker, struct nbd_client *client)
 {
 	const uint32_t events = reads(client) ? client->watch.events | EPOLLIN :
@@ -317,7 +323,10 @@ void client_on_ready(struct worker *worker, struct watch *watch, uint32_t events
 			break;
 	}
 	update_interest(worker, client);
-	/* There is room again: send at the end of the pass, and go on reading if that was paused. */
+	/*
+	 * The socket is writable again. The end of the pass sends the replies and resumes a paused
+	 * client.
+	 */
 	if (events & EPOLLOUT && list_empty(&client->output.dirty_node))
 		list_append(&worker->dirty_clients, &client->output.dirty_node);
 	client_settle(worker, client);
@@ -342,7 +351,8 @@ static bool feed(struct worker *worker, struct list *line)
 
 		nbd_request_decode(client->input.tail, &wire);
 		if (!has_memory(worker, client, &wire)) {
-			stand_in_line(worker, client); /* its map may have lost its paths, or found one */
+			/* the right list changes when its map loses or regains paths */
+			stand_in_line(worker, client);
 			continue;
 		}
 		client_resume(worker, client);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The fixed newstyle handshake: options until GO, EXPORT_NAME or ABORT. */
+/* The fixed newstyle NBD handshake: handles options until GO, EXPORT_NAME or ABORT. */
 #include <string.h>
 
 #include "base/array.h"
@@ -59,7 +59,7 @@ void nbd_hello_encode(uint8_t out[NBD_HELLO_BYTES])
 	put_be16(out + 16, HANDSHAKE_FIXED_NEWSTYLE | HANDSHAKE_NO_ZEROES);
 }
 
-/** Adds a reply header; returns where its @length bytes of data go. */
+/** Append a reply header. Returns a pointer to the space for its @length data bytes. */
 static uint8_t *reply(struct output *out, uint32_t option, uint32_t type, uint32_t length)
 {
 	uint8_t *bytes = out->bytes + out->used;
@@ -93,7 +93,7 @@ static enum nbd_step on_export_name(struct nbd_handshake *handshake,
 				    const struct nbd_export *export,
 				    const struct client_option *message, struct output *out)
 {
-	/* This old option has no way to say no. */
+	/* NBD_OPT_EXPORT_NAME has no error reply, so close the connection. */
 	if (!names_export(export, message->data, message->length))
 		return NBD_STEP_END;
 	put_be64(out->bytes, export->size_bytes);
@@ -124,7 +124,9 @@ static enum nbd_step on_list(const struct nbd_export *export, const struct clien
 	return NBD_STEP_NEXT;
 }
 
-/** The name in an INFO or GO option: 4 bytes length, name, 2 bytes count, that many 2-byte codes. */
+/**
+ * Parse an INFO or GO option: 4-byte name length, name, 2-byte count, and that many 2-byte codes.
+ */
 static bool parse_go(const struct client_option *message, const uint8_t **name,
 		     uint32_t *name_length, bool *wants_name)
 {
@@ -174,7 +176,10 @@ static enum nbd_step on_go(struct nbd_handshake *handshake, const struct nbd_exp
 		put_be16(data, INFO_NAME);
 		memcpy(data + 2, export->names[0], length);
 	}
-	/* Told unasked too: a client that ignores it is refused what is not aligned. */
+	/*
+	 * Send the block sizes even if they were not requested, because unaligned requests are
+	 * rejected.
+	 */
 	data = reply(out, message->option, REPLY_INFO, 14);
 	put_be16(data, INFO_BLOCK_SIZE);
 	put_be32(data + 2, export->block_min);
@@ -204,7 +209,7 @@ static enum nbd_step on_structured_reply(struct nbd_handshake *handshake,
 	return NBD_STEP_NEXT;
 }
 
-/* Errors carry a sentence that clients show; only the oldest way to choose an export has none. */
+/* Reject the option with a message that clients display. NBD_OPT_EXPORT_NAME has no error reply. */
 static enum nbd_step refuse(const char *refusal, const struct client_option *message,
 			    struct output *out)
 {
@@ -234,7 +239,7 @@ static enum nbd_step on_message(struct nbd_handshake *handshake, const struct nb
 		return on_go(handshake, export, message, out);
 	case OPTION_STRUCTURED_REPLY:
 		return on_structured_reply(handshake, export, message, out);
-	default: /* TLS, metadata contexts, extended headers, whatever comes */
+	default: /* TLS, metadata contexts, extended headers and future options */
 		reply(out, message->option, REPLY_UNSUPPORTED, 0);
 		return NBD_STEP_NEXT;
 	}

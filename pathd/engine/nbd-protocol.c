@@ -29,7 +29,7 @@ int nbd_request_decode(const uint8_t in[NBD_REQUEST_BYTES], struct nbd_request *
 static uint16_t flags_allowed(const struct nbd_request *request, const struct nbd_export *export,
 			      bool structured)
 {
-	/* FUA may come with any command once it was offered, and means nothing for reads. */
+	/* Once advertised, FUA is valid with any command. It has no effect on reads. */
 	uint16_t allowed = (export->flags & NBD_FLAG_SEND_FUA) ? NBD_COMMAND_FUA : 0;
 
 	if (request->command == NBD_COMMAND_READ && structured)
@@ -103,7 +103,7 @@ enum nbd_error nbd_error_from_errno(int error)
 	case EPERM:
 	case EACCES:
 	case EROFS:
-	case EBADE: /* a reservation of somebody else: not the medium's fault */
+	case EBADE: /* reservation conflict: a permission error, not a medium error */
 		return NBD_EPERM;
 	case ENOMEM:
 		return NBD_ENOMEM;

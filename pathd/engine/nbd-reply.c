@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Replies on their way out: all of a pass in one sendmsg(). */
+/* Sends NBD replies. A client's replies from one pass go into one sendmsg(). */
 #include <errno.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -9,7 +9,7 @@
 
 #define REPLY_IOVECS 1024 /* IOV_MAX */
 
-/** Fills @iov; returns how many are used. */
+/** Fill @iov with the unsent replies. Returns the number of entries used. */
 static size_t gather(const struct nbd_client *client, struct iovec *iov)
 {
 	size_t skip = client->output.sent;
@@ -45,7 +45,7 @@ static void drop_sent(struct worker *worker, struct nbd_client *client, size_t b
 	}
 }
 
-/** Wait for room in the socket, or not any more. */
+/** Enable or disable EPOLLOUT. */
 static void await_room(struct worker *worker, struct nbd_client *client, bool wait)
 {
 	const uint32_t events = wait ? client->watch.events | EPOLLOUT :

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* From an NBD request to SCSI-shaped I/O, step by step, and back to a reply. */
+/*
+ * Splits an NBD request into a sequence of I/Os that each fit one SCSI command, and builds the
+ * reply.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,8 +11,8 @@
 #include "nbd-server.h"
 
 #define IO_BYTES_MAX (4u << 20)      /* our limit for one SCSI command */
-#define ZERO_BLOCKS_MAX (1u << 22)   /* our limit for one WRITE SAME or UNMAP: targets take long */
-#define FREE_REQUESTS_MAX 8192       /* our limit: kept for those who come next */
+#define ZERO_BLOCKS_MAX (1u << 22)   /* our limit for one WRITE SAME or UNMAP, which can be slow */
+#define FREE_REQUESTS_MAX 8192       /* our limit: requests cached for reuse */
 
 bool request_carries_data(const struct nbd_request *wire)
 {
@@ -130,7 +133,7 @@ static enum io_kind zero_kind(const struct request *request)
 	return unit->write_same ? IO_WRITE_SAME : IO_WRITE;
 }
 
-/** How much of a range one command of @kind may cover, in blocks. */
+/** Return the maximum number of blocks for one command of @kind. */
 static uint32_t range_limit(const struct plane_unit *unit, enum io_kind kind)
 {
 	uint64_t blocks = ZERO_BLOCKS_MAX;
@@ -147,7 +150,7 @@ static bool fua_of(const struct request *request)
 	return (request->wire.flags & NBD_COMMAND_FUA) && request->client->map->unit.fua;
 }
 
-/** The next piece of a range that carries no data of the client. */
+/** Prepare the next I/O of a trim or write-zeroes request. */
 static void plan_range(struct worker *worker, struct request *request, enum io_kind kind)
 {
 	const struct plane_unit *unit = &request->client->map->unit;
@@ -215,13 +218,13 @@ static void plan(struct worker *worker, struct request *request)
 	}
 }
 
-/** Bytes of the request that the I/O just done covers. */
+/** Return the number of request bytes that the completed I/O covered. */
 static uint64_t covered(const struct request *request)
 {
 	return (uint64_t)request->io.order.blocks * request->client->map->unit.block_size;
 }
 
-/** Must the unit's cache be flushed to make FUA good? */
+/** Return whether a cache flush is needed to emulate FUA. */
 static bool owes_flush(const struct request *request)
 {
 	const struct plane_unit *unit = &request->client->map->unit;
@@ -241,7 +244,10 @@ void request_order(struct request *request)
 	order_add(io);
 }
 
-/** Another I/O for it; with the client gone, in the place of the one before. */
+/**
+ * Start the request's next I/O. If the client has disconnected, the I/O keeps the previous one's
+ * position in map->ordered.
+ */
 static void submit(struct worker *worker, struct request *request)
 {
 	const uint64_t sequence = request->io.sequence;
@@ -260,10 +266,13 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 
 	if (error == EREMOTEIO && request->wire.command == NBD_COMMAND_WRITE_ZEROES &&
 	    !request->flushing && io->order.kind != IO_WRITE) {
-		/* It lists WRITE SAME and refuses it: plain zeroes from now on. */
+		/*
+		 * The LUN advertises WRITE SAME but rejects it. Use plain writes of zeroes from now
+		 * on.
+		 */
 		map->write_same_refused = true;
 	} else if (error) {
-		/* Nobody hears it: the next flush tells. */
+		/* The client is gone, so let the next flush report the error. */
 		if (request->flushing && request->client->state == CLIENT_CLOSED)
 			map->deferred_error = true;
 		request_finish(worker, request, nbd_error_from_errno(error));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Clients come and go. */
+/* Accepts, limits and closes the NBD connections of a map, and describes its export. */
 #include "nbd-server.h"
 
 #include <errno.h>
@@ -10,13 +10,14 @@
 #include "map.h"
 
 #define SOCKET_BUFFER_BYTES ((size_t)4 << 20)
-#define SOCKET_BUFFERS_BYTES ((size_t)16 << 20) /* of a few; more have smaller ones */
+/* total; with many clients each gets a smaller buffer */
+#define SOCKET_BUFFERS_BYTES ((size_t)16 << 20)
 #define ACCEPT_ROUNDS 16
 #define ACCEPT_PAUSE_MS 100
 
-/* ---- is there place? ---- */
+/* ---- client limits ---- */
 
-/** NULL: there is. */
+/** Return why no further client can be accepted, or NULL if one can. */
 static const char *why_full(const struct worker *worker, const struct engine_map *map)
 {
 	const struct plane_nbd *rules = map->service.rules;
@@ -51,7 +52,7 @@ static void tell_clients(struct worker *worker, struct engine_map *map, int chan
 			set_full(worker, full, NULL);
 }
 
-/* ---- one comes, and goes ---- */
+/* ---- connections ---- */
 
 static void free_client(struct worker *worker, struct grave *grave)
 {
@@ -84,7 +85,10 @@ void client_close(struct worker *worker, struct nbd_client *client)
 	}
 	if (!client->said_goodbye)
 		map_cancel(worker, client->map, client);
-	/* What is on its way may be carried out at any time. */
+	/*
+	 * The target may execute its in-flight writes at any time, so later overlapping I/O must
+	 * wait.
+	 */
 	list_for_each(request, &client->running, node)
 		request_order(request);
 }
@@ -101,7 +105,7 @@ void client_settle(struct worker *worker, struct nbd_client *client)
 	map_settle(worker, client->map);
 }
 
-/** It never said which export it wants. */
+/** The client did not select an export within handshake-timeout. */
 static void on_handshake_timer(void *context, struct timer *timer)
 {
 	struct nbd_client *client = container_of(timer, struct nbd_client, handshake_timer);
@@ -129,7 +133,7 @@ static struct nbd_client *new_client(struct engine_map *map, int fd)
 	return client;
 }
 
-/** Large buffers, so that a whole batch fits; what the system grants is good enough. */
+/** Request a send buffer that holds a whole batch of replies. A smaller one also works. */
 static void size_buffers(const struct worker *worker, int fd)
 {
 	const int bytes = (int)client_share(worker, SOCKET_BUFFERS_BYTES, SOCKET_BUFFER_BYTES);
@@ -138,7 +142,7 @@ static void size_buffers(const struct worker *worker, int fd)
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
-/** Runs @client; false: there is no memory for it. */
+/** Register @client with epoll and start its handshake timer. Returns false if out of resources. */
 static bool start_client(struct worker *worker, struct nbd_client *client)
 {
 	const uint32_t timeout_ms = client->map->service.rules->handshake_timeout_ms;
@@ -192,7 +196,10 @@ static void on_accept_timer(void *context, struct timer *timer)
 	worker_rewatch(context, &map->service.listener, EPOLLIN);
 }
 
-/* No descriptor or memory is left: the client stays in line, and the listener would stay ready. */
+/*
+ * accept4() has run out of descriptors or memory. The client stays in the backlog, so the listener
+ * would stay readable; stop polling it for a while.
+ */
 static void pause_listener(struct worker *worker, struct engine_map *map)
 {
 	worker_rewatch(worker, &map->service.listener, 0);
@@ -204,7 +211,7 @@ static void on_listener(struct worker *worker, struct watch *watch, uint32_t eve
 {
 	struct engine_map *map = container_of(watch, struct engine_map, service.listener);
 
-	if (map->removed) /* in this pass: the event is older */
+	if (map->removed) /* removed earlier in this pass; the event is stale */
 		return;
 	for (int round = 0; round < ACCEPT_ROUNDS; round++) {
 		const int fd = accept4(watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -257,7 +264,7 @@ void service_stop(struct worker *worker, struct engine_map *map)
 			request_free(worker, client->input.filling);
 			client->input.filling = NULL;
 		}
-		/* The descriptor of a closed one may be somebody else's by now. */
+		/* A closed client's descriptor number may have been reused. */
 		if (client->state != CLIENT_CLOSED) {
 			client->state = CLIENT_LEAVING;
 			list_remove(&client->line_node);
@@ -272,7 +279,7 @@ static uint32_t preferred_block(const struct plane_unit *unit)
 {
 	uint32_t bytes = MAX_OF(unit->physical_block_size, 4096U);
 
-	/* The protocol wants a power of two here. */
+	/* The protocol requires a power of two. */
 	if (bytes & (bytes - 1))
 		bytes = 4096;
 	bytes = MAX_OF(bytes, unit->block_size);

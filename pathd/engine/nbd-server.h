@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The NBD service of a map: a unix socket, its clients, their requests. All in the I/O thread.
- * Requests are read in batches, and all replies of a pass leave with one sendmsg().
+ * The NBD server of a map: its Unix socket, its clients and their requests. All of it runs in the
+ * I/O thread. Requests are read in batches, and a client's replies from one pass are sent with one
+ * sendmsg().
  */
 #pragma once
 
@@ -18,33 +19,39 @@
 struct map_names;
 struct map_service;
 
-#define CLIENT_REQUESTS_MAX 1024         /* our limit: in flight for each connection */
+#define CLIENT_REQUESTS_MAX 1024         /* our limit: requests in flight per connection */
 #define CLIENT_BYTES_MAX (64u << 20)     /* our limit: their buffers; one request always fits */
-#define CLIENT_TAIL_BYTES (NBD_OPTION_DATA_MAX + 16) /* the longest message parsed in one piece */
-#define TURNED_AWAY_MAX 16               /* our limit: who hears why there is no place; others hear nothing */
-#define CLIENTS_PER_MIB 16               /* our limit: of plane_nbd.memory_mib; all have a share */
+/* longest message that is parsed in one piece */
+#define CLIENT_TAIL_BYTES (NBD_OPTION_DATA_MAX + 16)
+/*
+ * our limit: concurrent rejected clients that are sent the reason; further ones are just
+ * disconnected
+ */
+#define TURNED_AWAY_MAX 16
+/* our limit: clients per MiB of plane_nbd.memory_mib, so that each gets a share */
+#define CLIENTS_PER_MIB 16
 
-/** What a connection did not yet parse. */
+/** A connection's received but unparsed input. */
 struct client_input {
-	uint8_t *tail;          /* begins with a message that is not complete; NULL: nothing */
+	uint8_t *tail;          /* unparsed bytes, from a message boundary; NULL: none */
 	size_t tail_bytes;
-	struct request *filling; /* the write whose payload arrives, or NULL */
-	uint32_t filled;        /* bytes of it that are here */
-	uint32_t skip_bytes;    /* payload of a refused write still to come */
+	struct request *filling; /* the write whose payload is being received, or NULL */
+	uint32_t filled;        /* payload bytes received so far */
+	uint32_t skip_bytes;    /* remaining payload of a rejected write */
 };
 
-/** What a connection has to send. */
+/** A connection's pending output. */
 struct client_output {
 	struct list replies; /* struct request */
-	size_t sent;         /* bytes of the first reply that are out already */
+	size_t sent;         /* bytes of the first reply that have been sent */
 	struct list dirty_node;
 };
 
 enum client_state {
 	CLIENT_HANDSHAKE,
 	CLIENT_TRANSMISSION,
-	CLIENT_LEAVING, /* reads no more; closed when the last reply is out */
-	CLIENT_CLOSED,  /* the socket is gone; freed with the last request */
+	CLIENT_LEAVING, /* no longer reading; closes after the last reply */
+	CLIENT_CLOSED,  /* socket closed; freed after the last request */
 };
 
 struct nbd_client {
@@ -53,69 +60,70 @@ struct nbd_client {
 	struct engine_map *map;
 	struct list node; /* in map->service.clients */
 	enum client_state state;
-	struct timer handshake_timer; /* runs while state is HANDSHAKE */
-	bool said_goodbye; /* by NBD_CMD_DISC: what it asked for before is carried out */
-	bool paused; /* too much in flight: reads no more until some of it is answered */
-	struct list line_node; /* of those who wait for memory */
-	struct list *line;     /* one of the worker's; valid while it is in it */
+	struct timer handshake_timer; /* armed in CLIENT_HANDSHAKE */
+	bool said_goodbye; /* sent NBD_CMD_DISC, so its earlier requests are still executed */
+	bool paused; /* too much in flight: not reading until some of it completes */
+	struct list line_node; /* in ->line while the client waits for memory */
+	struct list *line;     /* one of the worker's memory_waiters lists */
 	struct nbd_handshake handshake;
-	struct list running;   /* struct request: from its header to its reply */
-	uint32_t requests;     /* not freed yet */
-	uint64_t buffer_bytes; /* of these, as large as they really are */
+	struct list running;   /* struct request: received, no reply queued yet */
+	uint32_t requests;     /* number of allocated requests */
+	uint64_t buffer_bytes; /* allocated size of their buffers */
 	struct client_input input;
 	struct client_output output;
 };
 
-/** One NBD request; its I/Os go one after another. */
+/** One NBD request. If it needs several I/Os, they run one after another. */
 struct request {
-	struct list node; /* in client->running, then in ->output.replies; free: by ->node.next */
+	/* in client->running, then ->output.replies; when free, linked by ->node.next */
+	struct list node;
 	struct nbd_client *client;
 	struct nbd_request wire;
 	struct io io;
 	uint8_t *buffer;       /* payload; NULL: none */
-	uint64_t done_bytes;   /* of wire.length */
-	bool flushing;         /* the data is written, FUA is made good by a flush */
-	bool cached;           /* some of it was written without FUA */
+	uint64_t done_bytes;   /* completed part of wire.length */
+	bool flushing;         /* the I/O is a flush, either requested or to emulate FUA */
+	bool cached;           /* part of the data was written without FUA */
 	enum nbd_error error;
 	uint32_t header_bytes;
-	uint32_t data_bytes;   /* of the buffer, behind the header */
+	uint32_t data_bytes;   /* bytes of ->buffer to send after the header */
 	uint8_t header[NBD_REPLY_HEADER_MAX];
 };
 
 /* nbd-server.c */
 
-/** Begin to serve @map, whose listening socket is ready. 0 or a negative errno. */
+/** Start serving @map on its listening socket. Returns 0 or a negative errno. */
 int service_start(struct worker *worker, struct engine_map *map);
-/** No new clients; those there are answered and closed. */
+/** Stop accepting clients. Existing clients get their pending replies and are then closed. */
 void service_stop(struct worker *worker, struct engine_map *map);
-/** Other names from now on. */
+/** Replace the export names. */
 void service_name(struct map_service *service, const struct map_names *names);
-/** Listen on @fd instead. Takes it. */
+/** Replace the listening socket with @fd, and take ownership of it. */
 void service_move(struct worker *worker, struct engine_map *map, int fd);
 /**
- * The unit has changed. NBD tells a client the size once, when it connects: those that are there
- * keep what they were told; what lies behind a new end is refused, and a bigger unit is seen by
- * the next connection.
+ * Update the export's size and flags from the LUN. NBD reports the size only during the handshake,
+ * so connected clients keep the old one. Requests beyond the end of a shrunk LUN are rejected, and
+ * only new connections see a larger size.
  */
 void service_describe(struct engine_map *map);
 void client_close(struct worker *worker, struct nbd_client *client);
-/** Freed or closed as its state allows; called when a request is gone. */
+/** Close or free @client if its state allows that. Call it after a request has been freed. */
 void client_settle(struct worker *worker, struct nbd_client *client);
 
 /* nbd-client.c */
 void client_on_ready(struct worker *worker, struct watch *watch, uint32_t events);
-/** Parse what a paused client had sent already, then read on. */
+/** Unpause @client: parse its buffered input, then resume reading. */
 void client_resume(struct worker *worker, struct nbd_client *client);
-/** The same for all that wait for memory, if there is reason to. True: somebody went on. */
+/** Resume the clients waiting for memory, if conditions have changed. True if any was resumed. */
 bool clients_feed(struct worker *worker);
-/** A reason: a map has lost its paths, found one, or fails its I/O from now on. */
+/** Force such a recheck, because a map lost or regained its paths or began to fail its I/O. */
 static inline void clients_feed_soon(struct worker *worker)
 {
 	worker->memory.buffers.returned = true;
 }
-/** Forget what was not parsed. */
+/** Discard the client's unparsed input. */
 void client_drop_tail(struct worker *worker, struct nbd_client *client);
-/** What each client may have of @all, and no more than @most: in a crowd less. */
+/** Return one client's share of @all bytes, but no more than @most. */
 static inline size_t client_share(const struct worker *worker, size_t all, size_t most)
 {
 	return worker->clients == 0 ? most : MIN_OF(all / worker->clients, most);
@@ -123,14 +131,16 @@ static inline size_t client_share(const struct worker *worker, size_t all, size_
 
 /* nbd-request.c */
 bool request_carries_data(const struct nbd_request *wire);
-/** NULL: no memory. */
+/** Allocate a request. NULL: out of memory. */
 struct request *request_new(struct worker *worker, struct nbd_client *client,
 			    const struct nbd_request *wire);
-/** Memory for the payload, if it has one; false: there is none. */
+/** Allocate the payload buffer if the request needs one. False: out of memory. */
 bool request_get_buffer(struct worker *worker, struct request *request);
 void request_free(struct worker *worker, struct request *request);
 void request_start(struct worker *worker, struct request *request);
-/** Its client is gone: what others ask for there comes after all of it. */
+/**
+ * For a write whose client has disconnected: make later overlapping I/O wait for the whole request.
+ */
 void request_order(struct request *request);
 void request_finish(struct worker *worker, struct request *request, enum nbd_error error);
 

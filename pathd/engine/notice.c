@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the I/O thread tells the loop: small messages that end in one callback each. */
+/*
+ * Notifications from the I/O thread to the main loop. Each message results in a plane_events
+ * callback.
+ */
 #include <stdlib.h>
 
 #include "pathd/dsm-verdict.h"
@@ -7,12 +10,12 @@
 #include "engine.h"
 #include "map.h"
 
-#define ASYNCS_MAX 16 /* our limit: of a session, on their way to the loop; more are dropped */
+#define ASYNCS_MAX 16 /* our limit: Async Messages queued per session; further ones are dropped */
 
 struct notice {
 	struct message message;
-	uint32_t object_id; /* map or session */
-	uint32_t part_id;   /* path, truth */
+	uint32_t object_id; /* map ID or session ID */
+	uint32_t part_id;   /* path ID, or a boolean */
 	uint32_t nexus;
 	const struct dsm_rule *rule;
 	struct link *link;
@@ -141,7 +144,7 @@ void engine_tell_doubt(struct worker *worker, struct link *link)
 	mailbox_post_news(worker->outbox, &link->news.doubt, on_doubt);
 }
 
-/* The end of a connection is always told: it comes once, and says when to come back. */
+/* Such a message is never dropped: it occurs only once and specifies when to reconnect. */
 static bool ends_connection(const struct plane_async *async)
 {
 	return async->event == ISCSI_ASYNC_CONNECTION_DROP ||

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Writes that are sent a second time, and whatever overlaps them. A lost write may still be
- * carried out by its old nexus until the opposite is proven, so it waits; later I/O on the same blocks
- * waits behind it, so that the unit sees them in the order in which they were submitted. The same
- * goes for a write whose client is gone: nobody waits for its end before writing there again.
+ * Keeps resent writes in order with the I/O that overlaps them.
+ *
+ * The old nexus may still execute an unacknowledged write, so the write is held until the write
+ * drain is complete. Later I/O to the same blocks waits behind it, so that the LUN receives both in
+ * submission order. The same applies to a write whose client has disconnected, because the next
+ * client does not wait for that write before it writes to the same blocks.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -74,7 +76,7 @@ void order_add(struct io *io)
 
 	if (io->ordered)
 		return;
-	/* By sequence, from the end: new ones belong there. */
+	/* Insert by sequence number. Search from the tail, where new I/Os belong. */
 	while (place->prev != &io->map->ordered &&
 	       list_entry(place->prev, struct io, order_node)->sequence > io->sequence)
 		place = place->prev;
@@ -117,7 +119,7 @@ void order_hold(struct worker *worker, struct io *io)
 		order_fail(worker, io->map, EIO);
 }
 
-/* For as long as a barrier is out for any of them. */
+/* Pause the map's I/O while an ORDERED read is outstanding for any of its unacknowledged writes. */
 static void settle_quiet(struct worker *worker, struct engine_map *map)
 {
 	const bool before = map->quiet;
@@ -169,7 +171,10 @@ void order_run(struct worker *worker, struct engine_map *map)
 		if (io->state != IO_HELD || !order_allows(io))
 			continue;
 		map->held--;
-		/* An old copy may take long to end; the bound of retries is for answers to this one. */
+		/*
+		 * A write drain can take long, so time spent held does not count against the retry
+		 * deadline.
+		 */
 		io->deadline_ms += worker->clock.now_ms - io->at_ms;
 		io_refresh(worker, io);
 	}

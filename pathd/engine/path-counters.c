@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Counters of a map's paths. They outlive the tables: a path that comes back goes on counting.
- * The list is the loop's; the counters are written by the I/O thread.
+ * Per-path statistics of a map. They outlive the tables, so a path that recovers keeps its counts.
+ * The main loop owns the list, and the I/O thread writes the counters.
  */
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* I/O that no path takes: all full, or none usable - then for how long, is the map's choice. */
+/* Queues I/O while all paths are full or none is usable, and applies the map's no-path policy. */
 #include <errno.h>
 
 #include "engine.h"
@@ -8,7 +8,8 @@
 #include "map.h"
 #include "nbd-server.h"
 
-#define PROOF_MS 2000 /* our limit: a path whose session lives proves who it is, or is none */
+/* our limit: with no-path=fail, how long I/O waits for the check of a connected path */
+#define PROOF_MS 2000
 
 static void set_queued(struct engine_map *map, uint32_t queued)
 {
@@ -22,7 +23,7 @@ static void expire(struct worker *worker, struct engine_map *map)
 	engine_tell_map_expired(worker, map->map_id);
 	map_fail_waiting(worker, map, EIO);
 	order_fail(worker, map, EIO);
-	io_end_contest(worker, map); /* it finds no path */
+	io_end_contest(worker, map); /* it then fails for lack of a path */
 }
 
 static void on_no_path_timer(void *context, struct timer *timer)
@@ -31,8 +32,8 @@ static void on_no_path_timer(void *context, struct timer *timer)
 }
 
 /*
- * A target that gets another LUN says so on all paths at once, and each is asked who it is; a
- * reservation conflict comes from all paths too, and the keys are looked at.
+ * Return whether a connected path is only waiting for a check. A LUN change and a reservation
+ * conflict both take all paths out of use together, until the WWID or the keys have been reread.
  */
 static bool awaits_proof(const struct worker *worker, const struct engine_map *map)
 {
@@ -124,17 +125,20 @@ static void leave(struct worker *worker, struct io *io)
 {
 	list_remove(&io->node);
 	set_queued(io->map, io->map->counters.queued - 1);
-	/* Time without a path is bounded by no_path_timeout, not by the bound of retries. */
+	/* Time without a path is limited by no_path_timeout_ms, not by the retry deadline. */
 	io->deadline_ms += worker->clock.now_ms - io->at_ms;
 }
 
-/** Returns true while there is something left that waits for room. */
+/** Start waiting I/O. Returns true if some is still waiting for a free slot. */
 static bool run_waiting(struct worker *worker, struct engine_map *map)
 {
 	while (!list_empty(&map->waiting) && map->choice.count > 0 && !map->quiet) {
 		struct io *io = list_first(&map->waiting, struct io, node);
 
-		/* A write was lost meanwhile that goes first: @io is held behind it. */
+		/*
+		 * An earlier overlapping write has become unacknowledged. Requeue @io to hold it
+		 * behind that write.
+		 */
 		if (!list_empty(&map->ordered) && !order_allows(io)) {
 			leave(worker, io);
 			io_refresh(worker, io);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* I/O that did not end well: what the device-specific module says about it, and doing that. */
+/*
+ * Error handling for I/O: the device-specific module (dsm/) classifies the result, and this file
+ * retries or fails the I/O accordingly.
+ */
 #include <errno.h>
 
 #include "base/trace.h"
@@ -9,8 +12,9 @@
 #include "link.h"
 #include "map.h"
 
-#define RETRY_MAX_MS 180000     /* our limit: no I/O that has a path is repeated for longer */
-#define SAME_VERDICT_PAUSE_MS 10 /* our limit: a storm of equal answers is told once in this time */
+#define RETRY_MAX_MS 180000     /* our limit: total retry time of an I/O while it has a path */
+/* our limit: identical results on a path are reported once per interval */
+#define SAME_VERDICT_PAUSE_MS 10
 
 _Static_assert(DSM_RETRIES_MAX * DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
 	       "after the last repetition there is time for another path");
@@ -86,7 +90,7 @@ void io_on_delay_timer(void *context, struct timer *timer)
 			break;
 		}
 		list_remove(&io->node);
-		if (io->state == IO_CONTESTED) /* nobody could read the keys */
+		if (io->state == IO_CONTESTED) /* the keys could not be read in time */
 			io_finish(worker, io, EBADE);
 		else
 			io_refresh(worker, io);
@@ -124,7 +128,10 @@ void io_fail_delayed(struct worker *worker, struct engine_map *map, int error)
 	}
 }
 
-/** It goes on, and what overlaps it waits behind it. False: the map takes nothing, and it ended. */
+/**
+ * Count a retry and, for a write, make overlapping I/O wait behind it. If the map rejects all I/O,
+ * fail @io instead and return false.
+ */
 static bool keep(struct worker *worker, struct io *io)
 {
 	if (io->map->refusal) {
@@ -193,25 +200,34 @@ void io_on_answer(struct worker *worker, struct io *io, const struct io_answer *
 	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->order.kind, io->order.lba,
 		answer->status, outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);
 	rule = dsm_classify(&outcome);
-	/* Good by its status or its sense, with less than all data: what we have is torn. */
+	/*
+	 * The status or sense data indicates success, but data is missing: treat it as a corrupt
+	 * transfer.
+	 */
 	if (rule->action == DSM_ACTION_OK && !answer->complete) {
-		/* What the unit says of itself counts all the same. */
+		/* Still report the events in the sense data. */
 		if (rule->events)
 			tell_verdict(worker, io, rule);
 		outcome.transport = DSM_TRANSPORT_CORRUPT;
 		rule = dsm_classify(&outcome);
 	}
-	/* A write that was called good has failed since: no flush may hide that. */
+	/*
+	 * An earlier write has failed after it completed with GOOD. The next flush must report
+	 * that.
+	 */
 	if (rule->sense == DSM_RULE_DEFERRED)
 		io->map->deferred_error = true;
 	step = decide(worker, io, rule);
 	leaves = step.kind == DSM_STEP_FAIL_PATH || step.kind == DSM_STEP_HOLD;
-	/* Who takes a path out must say so in any case: nobody else lets it in again. */
+	/* Bypass the rate limit when a path fails: only the manager can enable the path again. */
 	if (leaves && !io->path->failed)
 		io->path->told = NULL;
 	link_hear(worker, worker->links[io->path->config.session_id], rule);
 	tell_verdict(worker, io, rule);
-	/* Its nexus may have no key, and the others may: it is asked for before it carries more. */
+	/*
+	 * This nexus may have lost its key while others still have theirs. Check it before further
+	 * I/O.
+	 */
 	if (step.kind == DSM_STEP_HOLD)
 		io->path->contested = true;
 	if (leaves)
@@ -240,7 +256,10 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 	io_take_back(io);
 	step = decide(worker, io, dsm_classify(&outcome));
 	if (held) {
-		/* What its client writes there after the error must not be overtaken by it. */
+		/*
+		 * Delay the error until the write drain is complete. Otherwise the original write
+		 * could overwrite what the client writes after the error.
+		 */
 		if (step.kind == DSM_STEP_FAIL) {
 			io->given_up = step.error;
 			step = (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH };

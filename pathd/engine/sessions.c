@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The loop's side of sessions: each call becomes a message. */
+/* The main loop's side of sessions: each operation becomes a message to the I/O thread. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,13 +12,13 @@
 #include "link.h"
 #include "map.h"
 
-/** A call without an answer. */
+/** A session operation for the I/O thread. It has no reply. */
 struct order {
 	struct message message;
 	uint32_t session_id;
 	uint32_t nexus;
 	bool one_unit;
-	uint64_t lun; /* valid with one_unit, and for a barrier */
+	uint64_t lun; /* valid if ->one_lun, and for run_barrier() */
 	bool barrier_out;
 	uint32_t drain_ms;
 	struct plane_session_timers timers;

@@ -7,7 +7,7 @@
 
 int timers_reserve(struct timers *timers, size_t count)
 {
-	/* The heap begins at 1. */
+	/* Index 0 of the heap is unused. */
 	if (timers->reserved + count + 1 > timers->size) {
 		const size_t size = (timers->size + count + 32) * 2;
 		struct timer **heap = realloc(timers->heap, size * sizeof(struct timer *));

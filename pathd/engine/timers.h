@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Deadlines of one thread, in a binary heap. Arming moves log(n) pointers; whoever pushes its
- * deadline back with every byte leaves the timer where it is and looks again when it fires.
+ * Timers of one thread, in a binary heap. Arming a timer costs O(log n). A user whose deadline
+ * moves later with every received byte should not rearm each time, but recheck the deadline when
+ * the timer fires.
  */
 #pragma once
 
@@ -9,29 +10,29 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** Embedded in the object that waits; zeroed before use. */
+/** Embedded in its owner. Zero it before use. */
 struct timer {
 	uint64_t at_ns; /* monotonic; valid while armed */
-	size_t place;   /* in the heap, from 1; 0: not armed */
-	void (*fire)(void *context, struct timer *timer); /* may arm it again */
+	size_t place;   /* heap index, from 1; 0: not armed */
+	void (*fire)(void *context, struct timer *timer); /* may rearm the timer */
 };
 
 struct timers {
 	struct timer **heap; /* [1 .. count] */
 	size_t count;
-	size_t size;     /* entries that fit */
-	size_t reserved; /* timers that exist */
+	size_t size;     /* allocated entries */
+	size_t reserved; /* number of timers that exist */
 };
 
-/** Room for @count more timers; called when an object with timers is made. 0 or -ENOMEM. */
+/** Reserve heap entries for @count timers when their owner is created. Returns 0 or -ENOMEM. */
 int timers_reserve(struct timers *timers, size_t count);
 
-/** Gives the room of one back; disarms @timer. */
+/** Disarm @timer and release its reserved entry. */
 void timers_release(struct timers *timers, struct timer *timer);
 
 void timers_close(struct timers *timers);
 
-/** Fire at @at_ns, earlier or later than before. Cannot fail: the room is reserved. */
+/** Arm or rearm @timer for @at_ns. Cannot fail, because its heap entry is reserved. */
 void timer_arm(struct timers *timers, struct timer *timer, uint64_t at_ns);
 
 void timer_disarm(struct timers *timers, struct timer *timer);
@@ -41,18 +42,18 @@ static inline bool timer_armed(const struct timer *timer)
 	return timer->place != 0;
 }
 
-/** Arm unless it fires before @at_ns anyway. */
+/** Arm @timer for @at_ns unless it is already armed to fire by then. */
 static inline void timer_arm_sooner(struct timers *timers, struct timer *timer, uint64_t at_ns)
 {
 	if (!timer_armed(timer) || timer->at_ns > at_ns)
 		timer_arm(timers, timer, at_ns);
 }
 
-/** When the first one fires; UINT64_MAX: none is armed. */
+/** Return the earliest expiry time, or UINT64_MAX if no timer is armed. */
 static inline uint64_t timers_next(const struct timers *timers)
 {
 	return timers->count ? timers->heap[1]->at_ns : UINT64_MAX;
 }
 
-/** Fire what is due. */
+/** Fire all expired timers. */
 void timers_run(struct timers *timers, uint64_t now_ns, void *context);

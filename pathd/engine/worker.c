@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The I/O thread's pass. */
+/* The I/O thread: its event loop, startup and shutdown. */
 #include "worker.h"
 
 #include <errno.h>
@@ -18,9 +18,9 @@
 #include "nbd-server.h"
 
 #define EVENTS_MAX 256
-#define EVENT_ROUNDS (PLANE_SESSIONS_MAX / EVENTS_MAX) /* of a pass: each session gets its turn */
-#define ALARM_NS_MIN 10000000 /* our limit: shorter waits have their own time limit */
-#define KEEP_BYTES_MAX ((size_t)64 << 20) /* our limit: buffers kept for the next I/O */
+#define EVENT_ROUNDS (PLANE_SESSIONS_MAX / EVENTS_MAX) /* per pass: enough to serve every session */
+#define ALARM_NS_MIN 10000000 /* our limit: shorter waits use the epoll timeout */
+#define KEEP_BYTES_MAX ((size_t)64 << 20) /* our limit: cache of free buffers */
 
 static void read_clock(struct worker *worker)
 {
@@ -31,7 +31,7 @@ static void read_clock(struct worker *worker)
 	worker->clock.now_ms = worker->clock.now_ns / NS_PER_MS;
 }
 
-/** When the pass after this one must begin at the latest. */
+/** Return the latest time at which the next pass must begin. */
 static uint64_t next_wake_ns(const struct worker *worker)
 {
 	if (!list_empty(&worker->fresh))
@@ -45,8 +45,9 @@ static struct timespec to_timespec(uint64_t ns)
 }
 
 /*
- * A time limit costs a timer's start and end in each wait, and most waits end early. So a distant one
- * is left to an alarm, which stays set until it rings: the waits between need none.
+ * An epoll timeout starts and cancels a kernel timer in every wait, although most waits end early.
+ * So use a timerfd for distant deadlines. It stays armed until it expires, and the waits in between
+ * need no timeout.
  */
 static bool set_alarm(struct worker *worker, uint64_t wake_ns)
 {
@@ -86,7 +87,7 @@ static int wait_for(struct worker *worker, struct epoll_event *events, uint64_t 
 	return count;
 }
 
-/** Sleeps, unless something is due or the last event is so young that the next may come at once. */
+/** Wait for events. Does not sleep if work is due, or within busy_poll_us of the last event. */
 static int wait_for_events(struct worker *worker, struct epoll_event *events)
 {
 	const uint64_t wake_ns = next_wake_ns(worker);
@@ -114,7 +115,10 @@ static void bury_all(struct worker *worker)
 	}
 }
 
-/* All, also after a stall: a session is not to be called silent before its socket was read. */
+/*
+ * Handle all ready sockets before the timers run. After a stall of this thread, a session must not
+ * time out while its data is still unread.
+ */
 static void run_ready(struct worker *worker)
 {
 	struct epoll_event events[EVENTS_MAX];
@@ -228,7 +232,7 @@ static int start_thread(struct worker *worker)
 	sigset_t all, before;
 	int result;
 
-	/* Signals are the loop's. */
+	/* Signals are handled by the main loop only. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
 	result = -pthread_create(&worker->thread, NULL, run, worker);
@@ -308,7 +312,7 @@ void worker_stop(struct worker *worker)
 	mailbox_post(&worker->mailbox, &message);
 	pthread_join(worker->thread, NULL);
 	mailbox_close(&worker->mailbox);
-	/* The thread is gone: what it owned is ours now. */
+	/* The thread has exited, so the calling thread now owns its objects. */
 	maps_stop(worker);
 	bury_all(worker);
 	free_memory(worker);

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An I/O thread. It owns its sessions' sockets, the clients' sockets, all I/O and all timers;
- * the loop reaches it by messages only. One pass: wait; for each ready socket read all, parse
- * all, complete all; then choose paths for new and returned I/O; then one send for each socket
- * that has something to say.
+ * The engine's I/O thread. It owns the session sockets, the NBD client sockets, all I/O and all
+ * timers. The main loop communicates with it only through messages.
+ *
+ * One iteration of the thread is called a pass:
+ *   1. wait for events;
+ *   2. for each ready socket, read, parse and complete everything available;
+ *   3. choose paths for new and retried I/O;
+ *   4. send once on each socket that has output.
  */
 #pragma once
 
@@ -21,9 +25,9 @@
 #include "timers.h"
 
 #define NS_PER_MS 1000000ULL
-#define WORKER_STAGING_BYTES (512u << 10) /* one read of a socket; shared by all of them */
+#define WORKER_STAGING_BYTES (512u << 10) /* receive buffer shared by all sockets */
 #define WORKER_ZEROES_BYTES (1u << 20)
-/* From this much missing payload on, a read goes straight to where the payload belongs. */
+/* If at least this much payload is missing, read it directly into its final buffer. */
 #define WORKER_DIRECT_BYTES (16u << 10)
 
 struct engine_map;
@@ -34,11 +38,13 @@ struct worker;
 /** A descriptor that epoll watches; embedded in its owner. */
 struct watch {
 	int fd;
-	uint32_t events; /* that epoll waits for now */
+	uint32_t events; /* events currently registered with epoll */
 	void (*ready)(struct worker *worker, struct watch *watch, uint32_t events);
 };
 
-/** An object that may still be named by an event of this pass; freed at its end. */
+/**
+ * Defers freeing an object to the end of the pass, because a pending event may still refer to it.
+ */
 struct grave {
 	struct grave *next;
 	void (*free)(struct worker *worker, struct grave *grave);
@@ -50,10 +56,10 @@ struct worker_clock {
 	uint64_t now_ms;
 };
 
-/** Memory that is used again and again. */
+/** Preallocated and recycled memory. */
 struct worker_memory {
 	struct buffers buffers;
-	struct request *requests; /* free ones */
+	struct request *requests; /* free list */
 	size_t free_requests;
 	uint8_t *staging;
 	uint8_t *zeroes;
@@ -69,52 +75,54 @@ struct worker {
 	struct worker_memory memory;
 	struct timers timers;
 	struct watch mail_watch;
-	struct watch alarm_watch; /* ends long waits; see worker.c */
-	uint64_t alarm_ns;        /* when it rings; 0: it does not */
-	struct mailbox mailbox;  /* from the loop */
-	struct mailbox *outbox;  /* to the loop */
+	struct watch alarm_watch; /* timerfd for long timeouts; see worker.c */
+	uint64_t alarm_ns;        /* its expiry time; 0: not armed */
+	struct mailbox mailbox;  /* from the main loop */
+	struct mailbox *outbox;  /* to the main loop */
 	struct grave *graves;
-	struct link **links;     /* by session_id; PLANE_SESSIONS_MAX */
-	struct list open_links;  /* the same */
-	uint64_t doubts;         /* how often a target gave reason for one */
+	struct link **links;     /* indexed by session ID; PLANE_SESSIONS_MAX entries */
+	struct list open_links;  /* the same links as a list */
+	uint64_t doubts;         /* number of LUN revalidations started so far */
 	struct list maps;        /* struct engine_map */
-	struct list fresh;       /* struct io: to be given a path */
-	struct list delayed;     /* struct io: ordered by when they come back */
+	struct list fresh;       /* struct io: ready for path selection */
+	struct list delayed;     /* struct io: sorted by retry time */
 	struct timer delay_timer;
 	struct list waiting_maps; /* struct engine_map: with I/O that found all paths full */
-	struct list dirty_links;  /* with output */
+	struct list dirty_links;  /* links with output to flush */
 	struct list dirty_clients;
-	struct list starved_clients; /* whose next request waits for memory, in the order they came */
-	struct list holding_clients;  /* the same, of those who hold some: after the others */
-	struct list stranded_clients; /* the same, of maps without a path: nobody makes room for them */
+	struct list starved_clients; /* clients that wait for memory and hold none, in FIFO order */
+	/* waiting clients that hold some memory; served after those above */
+	struct list holding_clients;
+	/* waiting clients of maps without a usable path; no memory is reserved for them */
+	struct list stranded_clients;
 	uint32_t clients;         /* connections to all maps */
-	uint32_t turned_away;     /* more, which only hear why there is no place for them */
-	struct list full_maps;    /* struct engine_map: where that was so last */
-	struct list coalescing;   /* links whose socket may hold replies back */
-	uint64_t sequence;        /* of the last I/O submitted */
+	uint32_t turned_away;     /* additional connections that only get a rejection message */
+	struct list full_maps;    /* struct engine_map: maps that are rejecting clients */
+	struct list coalescing;   /* unused */
+	uint64_t sequence;        /* of the most recently started I/O */
 };
 
 /**
  * Start the thread. Returns 0 or a negative errno.
- * @memory_bytes: for the data of all clients; see plane_nbd
+ * @memory_bytes: limit for the data buffers of all clients; see struct plane_nbd
  */
 int worker_start(struct worker *worker, struct mailbox *outbox, uint32_t busy_poll_us,
 		 size_t memory_bytes);
 
-/** Stop the thread and free all it owns. Blocks until it ended. */
+/** Stop the thread and free everything it owns. Blocks until the thread has exited. */
 void worker_stop(struct worker *worker);
 
-/** Epoll on watch->fd for @events; the descriptor stays the owner's. 0 or a negative errno. */
+/** Add watch->fd to epoll for @events. The caller still owns the descriptor. 0 or -errno. */
 int worker_watch(struct worker *worker, struct watch *watch, uint32_t events);
 void worker_rewatch(struct worker *worker, struct watch *watch, uint32_t events);
 void worker_unwatch(struct worker *worker, struct watch *watch);
 
 void worker_bury(struct worker *worker, struct grave *grave);
 
-/** To the loop. */
+/** Post @message to the main loop. */
 void worker_post(struct worker *worker, struct message *message);
 
-/** "12 (description)" style errno text without a static buffer. */
+/** Return the description of @error. Unlike strerror(), this uses no static buffer. */
 static inline const char *errno_text(int error)
 {
 	const char *text = strerrordesc_np(error);

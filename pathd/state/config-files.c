@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Which files the configuration comes from. Those of conf.d/ are written by many hands, and a storage host must
- * not stay without its storage for a mistake in one: so each is kept as it was when it was right last.
+ * Reads the configuration files and maintains backups of those in conf.d/. Many different authors
+ * write to conf.d/, and an error in one file must not leave the host without its storage. So the
+ * last valid version of each file is kept as a fallback.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -60,7 +61,7 @@ static int read_text(const char *path, bool must_exist, struct config_file *out,
 	if (length > FILE_BYTES_MAX)
 		return fault_set(fault, -EFBIG, "%s is larger than %u bytes", path, FILE_BYTES_MAX);
 	text[length] = '\0';
-	out->text = realloc(take(text), length + 1); /* smaller: it does not fail */
+	out->text = realloc(take(text), length + 1); /* shrinking does not fail */
 	out->length = length;
 	return 0;
 }
@@ -96,7 +97,10 @@ static int is_config_file(const struct dirent *entry)
 	       strcmp(entry->d_name + length - 5, ".conf") == 0;
 }
 
-/* One that cannot be read has no text; the first such error is told, and the others are read all the same. */
+/*
+ * Read all drop-in files. An unreadable file gets no text. The first such error is returned, but
+ * the remaining files are still read.
+ */
 static int read_dropins(const char *directory, struct files *files, struct fault *fault)
 {
 	struct dirent **entries = NULL;
@@ -156,9 +160,12 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 	return 0;
 }
 
-/* ---- what was right last ---- */
+/* ---- fallback to the last valid configuration ---- */
 
-/* Each file once: false where that was no help. */
+/*
+ * Replace @file with its backup; on a second call, discard its text. Returns false if there was
+ * nothing left to try.
+ */
 static bool go_back(struct config_file *file, const char *kept_dir, bool *gone_back)
 {
 	char path[4096];
@@ -183,7 +190,11 @@ static bool fit_together(const struct files *files)
 	return config_load_files(files->all, files->count, &config, &wrong, &unasked) == 0;
 }
 
-/* What the others say, as that maps are protected, is no mistake. False: it takes more than one. */
+/*
+ * Try to make the configuration valid by reverting a single file. The other files are not at fault,
+ * and their settings, such as enabling reservations, should stay in effect. Returns false if no
+ * single file is enough.
+ */
 static bool one_goes_back(struct files *files, const char *kept_dir, bool *gone_back)
 {
 	for (size_t i = files->count - 1; i > 0; i--) {
@@ -230,7 +241,10 @@ int config_load_kept(const char *path, bool must_exist, const char *dropin_dir, 
 			*mistake = own;
 		if (wrong == files.count && one_goes_back(&files, kept_dir, gone_back))
 			continue;
-		/* Where more of them do not fit together all are as they were when they did. */
+		/*
+		 * Revert the invalid file. If only the combination is invalid, revert all files to
+		 * the last valid set.
+		 */
 		for (size_t i = 1; i < files.count; i++)
 			if (i == wrong || (wrong == files.count && !gone_back[i]))
 				any |= go_back(&files.all[i], kept_dir, &gone_back[i]);
@@ -273,7 +287,10 @@ static bool is_among(const struct config *config, const char *name)
 	return false;
 }
 
-/* What an administrator has deleted must not come back with a file of the same name. */
+/*
+ * Delete the backups of removed files, so that a new file with the same name cannot revive the old
+ * settings.
+ */
 static void remove_others(const struct config *config, const char *kept_dir)
 {
 	struct dirent **entries = NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What is asked of a loaded configuration, and its help. */
+/* Queries on a loaded configuration, and the help output. */
 #include <fnmatch.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 #include "config.h"
 #include "option.h"
 
-/* INQUIRY pads with blanks; the caller has trimmed them. */
+/* The caller has already removed the space padding of the INQUIRY strings. */
 static bool matches(const char *vendor_pattern, const char *product_pattern, const char *vendor,
 		    const char *product)
 {
@@ -27,7 +27,7 @@ const struct config_map *config_map_for(const struct config *config, const char 
 	return &config->map;
 }
 
-/* A unit as claim patterns see it. */
+/* The properties of a LUN that claim patterns match. */
 struct claimed_unit {
 	const char *vendor;
 	const char *product;
@@ -48,7 +48,7 @@ static bool is_excluded(const struct config_claim *claim, const struct claimed_u
 	return false;
 }
 
-/* Who names the transport means these units, also those with a single path. */
+/* An include pattern that names a transport claims its LUNs even if they have only one path. */
 static enum config_verdict include(const struct config_claim *claim,
 				   const struct claimed_unit *unit)
 {
@@ -64,7 +64,7 @@ static enum config_verdict include(const struct config_claim *claim,
 	return verdict;
 }
 
-/* A multipathd is kept for the disks of other transports. */
+/* If pathd coexists with multipathd, "auto" leaves the non-iSCSI disks to multipathd. */
 static enum config_transports transports_of(const struct config *config)
 {
 	return config->claim.transports == CONFIG_TRANSPORTS_AUTO && config->daemon.beside_multipathd
@@ -84,7 +84,10 @@ bool config_claims_others(const struct config *config)
 	return transports_of(config) == CONFIG_TRANSPORTS_AUTO;
 }
 
-/* Disks of the host itself, also where two show the same: a card reader, cheap disks. */
+/*
+ * Local disks are not multipathed, even if two report the same ID, as card readers and cheap disks
+ * do.
+ */
 static bool is_local(const char *transport)
 {
 	return strcmp(transport, "ata") == 0 || strcmp(transport, "usb") == 0;
@@ -197,7 +200,7 @@ void config_visit_changes(const struct config *old, const struct config *new,
 		visit(owner, "device");
 }
 
-/* The only plane that looks at it, or NULL. */
+/* Return the only data plane that uses @option, or NULL if both do. */
 static const char *plane_of(const struct option *option)
 {
 	if (option->marks & OPTION_ENGINE_ONLY)

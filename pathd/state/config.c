@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reading configuration files: inih finds sections and keys, the table of options judges them. */
+/*
+ * The configuration parser. inih splits the text into sections and keys, and the option table
+ * validates the values.
+ */
 #include "config.h"
 
 #include <assert.h>
@@ -17,27 +20,27 @@
 #include "wish.h"
 
 #define DEVICES_MAX 256
-#define SECTION_MAX 48 /* what inih keeps of a section's name, and a NUL */
+#define SECTION_MAX 48 /* inih's limit on a section name, including the NUL */
 #define DEVICE_PREFIX "device "
 
-/* An option of a [device] section, applied when [map] is complete. */
+/* An option of a [device] section. It is applied after all [map] options are known. */
 struct device_value {
 	size_t device;
 	const struct option *option;
 	char *value;
 };
 
-/** One load: what was read so far, and where the reader is. */
+/** Parser state for one load. */
 struct reading {
 	struct config *config;
 	struct device_value *values;
 	size_t value_count;
 
-	const char *name; /* of the file, as errors call it */
-	const char *text; /* what is left of it */
+	const char *name; /* file name for error messages */
+	const char *text; /* unparsed rest of the file */
 	unsigned int line;
-	bool in_wish; /* in a section that says what there should be */
-	struct fault *fault; /* code < 0: stop, the first error is the one told */
+	bool in_wish; /* in a section that declares an object; see wish.h */
+	struct fault *fault; /* code < 0 stops parsing; only the first error is reported */
 };
 
 struct config *config_new(void)
@@ -70,7 +73,10 @@ void config_freep(struct config **config)
 	config_free(*config);
 }
 
-/* The sentence repeats what the file says; the terminal must not obey it. */
+/*
+ * Append the file name and line to the error. The message quotes the file, so control characters
+ * are replaced to protect the terminal.
+ */
 static int fail_here(struct reading *reading)
 {
 	char text[FAULT_TEXT_MAX];
@@ -91,7 +97,7 @@ static bool known_section(const char *section)
 	return false;
 }
 
-/* `device "VENDOR/PRODUCT"`, quotes optional. */
+/* Parse `device "VENDOR/PRODUCT"`. The quotes are optional. */
 static int parse_device(struct reading *reading, const char *section, struct config_device *out)
 {
 	const char *const whole = section;
@@ -149,7 +155,7 @@ static int add_wish(struct reading *reading, const char *section)
 	return wishes_add(config->wishes, section, reading->name, reading->line, reading->fault);
 }
 
-/* Up to its closing bracket. An IPv6 address has brackets of its own. */
+/* Return the length up to the closing bracket, skipping the brackets of an IPv6 address. */
 static size_t section_length(const char *section)
 {
 	const bool ipv6 = strncmp(section, "portal [", 8) == 0 || strncmp(section, "isns [", 6) == 0;
@@ -159,7 +165,10 @@ static size_t section_length(const char *section)
 	return host + strcspn(section + host, "]");
 }
 
-/* @line: from '[' on. Sections are seen here already, as inih tells of them with a key only. */
+/*
+ * Handle a section header. @line starts at the '['. Headers are handled here because inih only
+ * reports a section together with a key, so it would hide empty sections.
+ */
 static void on_section(struct reading *reading, const char *line)
 {
 	char section[WISH_NAME_SIZE + 16];
@@ -194,7 +203,10 @@ static void on_section(struct reading *reading, const char *line)
 
 /* ---- lines ---- */
 
-/* What inih skips too; but it takes an indented line as a continuation, which ours are not. */
+/*
+ * Skip leading white space and a byte order mark. inih would treat an indented line as a
+ * continuation, which pathd.conf does not have.
+ */
 static void skip_indentation(struct reading *reading)
 {
 	static const char byte_order_mark[] = "\xef\xbb\xbf";
@@ -202,7 +214,7 @@ static void skip_indentation(struct reading *reading)
 	for (;;) {
 		while (*reading->text != '\n' && isspace((unsigned char)*reading->text))
 			reading->text++;
-		/* After the spaces too: inih would find a section behind it that we did not. */
+		/* Also skip it after spaces, or inih would find a section header that we missed. */
 		if (reading->line != 1 || strncmp(reading->text, byte_order_mark, 3) != 0)
 			return;
 		reading->text += 3;
@@ -245,7 +257,7 @@ static int unknown_key(struct reading *reading, const char *section, const char 
 			 "%s: unknown option of [%s]; pathd --help-config shows them all", key, shown);
 }
 
-/* Checked now, where the line is known; applied when [map] is complete. */
+/* Validate the value now, while its line number is known. finish() applies it. */
 static int keep_device_value(struct reading *reading, const struct option *option,
 			     const char *value)
 {
@@ -269,7 +281,7 @@ static int keep_device_value(struct reading *reading, const struct option *optio
 	return 0;
 }
 
-/* inih's handler: returns 0 to report an error, which stops next_line(). */
+/* inih's value handler. Returns 0 on error, after which next_line() stops. */
 static int on_value(void *user, const char *section, const char *key, const char *value)
 {
 	struct reading *reading = user;

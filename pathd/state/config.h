@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the administrator writes: pathd.conf and conf.d/ *.conf (INI), read whole, checked whole,
- * then immutable. One table of options serves the parser, `pathd --help-config` and the test that
- * compares it with pathd.conf(5).
+ * The daemon's configuration: pathd.conf and the .conf files in conf.d/ (INI format). All files are
+ * read and validated together, and the result is immutable. One option table drives the parser,
+ * `pathd --help-config` and the test that compares the options with pathd.conf(5).
  */
 #pragma once
 
@@ -20,9 +20,9 @@
 struct fault;
 struct wishes;
 
-#define CONFIG_PATH_MAX 108 /* run and state directory with room for a socket's name */
+#define CONFIG_PATH_MAX 108 /* run or state directory; must leave space for a socket name */
 #define CONFIG_TEXT_MAX 256
-#define CONFIG_PATTERNS_MAX 64 /* claim patterns, of each kind */
+#define CONFIG_PATTERNS_MAX 64 /* limit for include and for exclude patterns */
 #define CONFIG_STORAGES_MAX 32
 
 enum config_plane {
@@ -31,7 +31,7 @@ enum config_plane {
 	CONFIG_PLANE_ENGINE,
 };
 
-/** Most important first, as syslog(3) numbers them. */
+/** Log levels, most severe first, with the values of syslog(3). */
 enum config_log_level {
 	CONFIG_LOG_ERROR = 3,
 	CONFIG_LOG_WARNING = 4,
@@ -40,128 +40,130 @@ enum config_log_level {
 	CONFIG_LOG_DEBUG = 7,
 };
 
-/** Which sessions that were in the kernel before the daemon become its own. */
+/** Which of the kernel's existing iSCSI sessions the daemon adopts at startup. */
 enum config_adopt {
-	CONFIG_ADOPT_OURS, /* those of an earlier pathd */
-	CONFIG_ADOPT_ALL,  /* iscsid's, too */
+	CONFIG_ADOPT_OURS, /* sessions created by an earlier pathd */
+	CONFIG_ADOPT_ALL,  /* also sessions created by iscsid */
 };
 
 /** [daemon] */
 struct config_daemon {
 	enum config_plane plane;
 	enum config_adopt adopt;
-	bool beside_multipathd; /* run although multipathd or iscsid run, too */
-	bool neighbours;        /* look for those that come later */
+	bool beside_multipathd; /* start even if multipathd or iscsid is running */
+	bool neighbours;        /* detect conflicting services that start later */
 	enum config_log_level log_level;
 	uint32_t busy_poll_us; /* 0 .. 1000 */
 	char run_dir[CONFIG_PATH_MAX];
 	char state_dir[CONFIG_PATH_MAX];
-	char control_group[64]; /* members may use the control socket */
-	bool others_read;       /* everybody may ask, not change */
+	char control_group[64]; /* its members may use the control socket */
+	bool others_read;       /* any user may query, but not change, the state */
 };
 
 /** [initiator] */
 struct config_initiator {
-	char name[ISCSI_NAME_SIZE]; /* canonical; "": the stored one, else from the host name */
+	/* normalized; "": use the stored name, or derive one from the host name */
+	char name[ISCSI_NAME_SIZE];
 	char alias[ISCSI_ALIAS_SIZE]; /* "": not sent */
 };
 
-#define CONFIG_DATA_DIGEST_AUTO 4 /* beside enum iscsi_digest_offer: the plane decides */
+#define CONFIG_DATA_DIGEST_AUTO 4 /* extends enum iscsi_digest_offer: the data plane decides */
 
-/** [session]: defaults of every session; what a portal, target or login says comes before. */
+/** [session]: defaults for all sessions. Options of a portal, target or login take precedence. */
 struct config_session {
 	struct plane_session_timers timers;
-	uint32_t reinstate_timeout_ms; /* nobody answers who could tell that lost writes are over */
-	struct iscsi_offer offer;            /* but for its data digest: */
+	uint32_t reinstate_timeout_ms; /* limit for a write drain while no portal responds */
+	struct iscsi_offer offer;            /* ->data_digest overrides its data digest */
 	unsigned int data_digest; /* enum iscsi_digest_offer, or CONFIG_DATA_DIGEST_AUTO */
-	uint32_t login_timeout_ms;        /* connect and whole login */
-	uint32_t response_timeout_ms;     /* each login response */
-	uint32_t reconnect_min_ms;        /* first pause after a failed login; doubles up to */
-	uint32_t reconnect_max_ms;        /* this one */
-	uint32_t logout_drain_ms;         /* what is in flight may finish at logout */
-	uint32_t scan_interval_ms;        /* REPORT LUNS; 0: only when the target tells of new units */
+	uint32_t login_timeout_ms;        /* for connect() plus the whole login */
+	uint32_t response_timeout_ms;     /* for each login response */
+	uint32_t reconnect_min_ms;        /* first delay after a failed login; then doubles */
+	uint32_t reconnect_max_ms;        /* upper limit of that delay */
+	uint32_t logout_drain_ms;         /* time for in-flight commands to finish at logout */
+	uint32_t scan_interval_ms;        /* REPORT LUNS period; 0: only on a reported change */
 	enum login_scan_which scan;
 	uint32_t queue_depth;             /* commands outstanding on one session; 1 .. 4096 */
-	uint32_t login_concurrency;       /* logins at once, all targets */
-	uint32_t max_logins_per_target;   /* logins at once, one target */
+	uint32_t login_concurrency;       /* concurrent logins, all targets together */
+	uint32_t max_logins_per_target;   /* concurrent logins to one target */
 	bool coalesce;
 	uint32_t coalesce_us;
-	bool lun_reset;                   /* after an abort that failed, before the connection ends */
-	bool ask_all_units;               /* what a session hears of changed LUNs counts for all */
+	bool lun_reset; /* after a failed abort, reset the LUN before dropping the connection */
+	/* a LUN change reported on one session applies to all sessions of that target */
+	bool ask_all_units;
 };
 
 /** [chap] */
 struct config_chap {
-	bool required;               /* sessions without CHAP are refused */
-	bool allow_none;             /* one-way CHAP is left out where the target does not ask for it */
+	bool required;               /* reject sessions without CHAP */
+	bool allow_none;             /* skip one-way CHAP if the target does not require it */
 	unsigned int algorithms;     /* mask of 1 << iscsi_chap_algorithm */
 	unsigned int exceptions;     /* mask of iscsi_chap_exception and secret_exception */
-	char discovery_user[ISCSI_CHAP_USER_MAX + 1]; /* "": discovery without CHAP, unless the
-							  portal has its own */
+	/* "": discovery uses no CHAP, unless the portal has its own credentials */
+	char discovery_user[ISCSI_CHAP_USER_MAX + 1];
 	char discovery_secret_file[CONFIG_TEXT_MAX];
-	char target_secret_file[CONFIG_TEXT_MAX]; /* mutual: what targets prove themselves with,
-						     where no other is stored; "": none */
+	/* Mutual CHAP: file with the secret of targets for which none is stored. "": none. */
+	char target_secret_file[CONFIG_TEXT_MAX];
 };
 
-/** When a flapping path is held back. */
+/** When a flapping path becomes marginal. */
 struct config_marginal {
 	uint32_t failures;  /* failures within the window; 0: never marginal */
 	uint32_t window_ms;
-	uint32_t hold_ms;   /* kept out of use so long */
+	uint32_t hold_ms;   /* how long the path stays marginal */
 };
 
 /** How a path is tested. */
 enum config_verify {
 	CONFIG_VERIFY_TUR,  /* TEST UNIT READY */
-	CONFIG_VERIFY_READ, /* and a read of the first block */
+	CONFIG_VERIFY_READ, /* also read the first block */
 };
 
-/** Are maps protected by persistent reservations, when [reservation] use=yes? */
+/** Whether a map uses persistent reservations. Applies only with [reservation] use=yes. */
 enum config_protection {
 	CONFIG_PROTECTION_NO,
 	CONFIG_PROTECTION_YES,
-	CONFIG_PROTECTION_SCSI2, /* as whoever uses the map reserves it, with SCSI-2 commands */
+	CONFIG_PROTECTION_SCSI2, /* driven by the SCSI-2 reservation commands of the map's user */
 };
 
-/** Which targets may show a map's unit. */
+/** Which targets may add paths to a map. */
 enum config_join {
-	CONFIG_JOIN_AUTHENTICATED, /* that authenticate as its others do */
-	CONFIG_JOIN_PROVEN,        /* and a new one only when its unit is seen to be the same */
+	CONFIG_JOIN_AUTHENTICATED, /* those that authenticate like the map's other targets */
+	CONFIG_JOIN_PROVEN, /* in addition, a new target must be verified to export the same LUN */
 	CONFIG_JOIN_ANY,
 };
 
-#define CONFIG_NO_PATH_AUTO 0 /* as long as is good for the map, see maps/no-path.c */
-#define CONFIG_RETRY_AUTO 0   /* as the rule for each error says, see struct dsm_retries */
+#define CONFIG_NO_PATH_AUTO 0 /* timeout depends on the map; see maps/no-path.c */
+#define CONFIG_RETRY_AUTO 0   /* use the default for each error; see struct dsm_retries */
 
-/** [map], and [device "VENDOR/PRODUCT"] on top: how maps are made and driven. */
+/** Map options, from [map] and overridden by [device "VENDOR/PRODUCT"]. */
 struct config_map {
 	const struct policy_ops *policy; /* NULL: policy_default() */
 	enum policy_failback failback;
-	bool alua_switch;       /* port groups are switched without a command, where a unit allows it */
+	bool alua_switch;       /* switch target port groups automatically if the LUN supports it */
 	uint32_t alua_delay_ms; /* 100 .. 30000 */
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT; or CONFIG_NO_PATH_AUTO */
 	uint32_t rr_min_io;          /* 1 .. 1000 */
 	enum config_verify verify_with;
-	uint32_t verify_interval_ms; /* a test of each path; 0: never */
+	uint32_t verify_interval_ms; /* period of the path test; 0: never */
 	struct config_marginal marginal;
-	uint32_t recovery_interval_ms; /* longest pause between tests of a failed path */
+	uint32_t recovery_interval_ms; /* longest delay between tests of a failed path */
 	uint32_t retry_count;          /* or CONFIG_RETRY_AUTO */
 	uint32_t retry_interval_ms;    /* likewise */
-	bool allow_weak_id; /* units known by vendor, product and serial number only may be mapped */
+	bool allow_weak_id; /* accept LUNs identified only by vendor, product and serial number */
 	enum config_join join;
 	bool allow_duplicate_luns; /* LUNs of one session with the same WWID are one logical unit */
-	bool allow_second_user; /* of the unit, beside the map */
-	char name_prefix[32]; /* map names: prefix and a number; "": the WWID is the name */
+	bool allow_second_user; /* allow the LUN's disks to be used directly, bypassing the map */
+	char name_prefix[32]; /* maps are named prefix + number; "": named by WWID */
 	bool read_only;
 	enum config_protection reservation;
 };
 
-/** One [device "VENDOR/PRODUCT"]; patterns as fnmatch(3). */
+/** One [device "VENDOR/PRODUCT"] section. Vendor and product are fnmatch(3) patterns. */
 struct config_device {
 	char vendor[32];
 	char product[64];
-	struct config_map map; /* [map] with this section's options on top */
+	struct config_map map; /* [map], overridden by this section's options */
 	unsigned int line;
 };
 
@@ -172,19 +174,23 @@ struct config_pattern {
 	char transport[16];
 };
 
-/** Which transports' units become maps. */
+/** Which transports pathd creates maps for. */
 enum config_transports {
-	CONFIG_TRANSPORTS_AUTO,  /* iSCSI; of others what has two paths, or had a map before */
-	CONFIG_TRANSPORTS_ISCSI, /* iSCSI; of others what an include names by its transport */
-	CONFIG_TRANSPORTS_NONE,  /* none */
+	CONFIG_TRANSPORTS_AUTO,  /* iSCSI, and other LUNs that have two paths or had a map before */
+	/* iSCSI, and other LUNs whose transport an include pattern names */
+	CONFIG_TRANSPORTS_ISCSI,
+	CONFIG_TRANSPORTS_NONE,
 };
 
-/** Targets that belong to one storage: patterns of their names, as fnmatch(3), between blanks. */
+/** The targets of one array, as a space-separated list of fnmatch(3) patterns. */
 struct config_storage {
 	char targets[CONFIG_TEXT_MAX];
 };
 
-/** [claim]: which units become maps: any include (none given: all) and no exclude. */
+/**
+ * [claim]: a LUN gets a map if it matches an include pattern (or there is none) and matches no
+ * exclude pattern.
+ */
 struct config_claim {
 	struct config_pattern include[CONFIG_PATTERNS_MAX];
 	size_t include_count;
@@ -193,29 +199,30 @@ struct config_claim {
 	struct config_storage storages[CONFIG_STORAGES_MAX];
 	size_t storage_count;
 	enum config_transports transports;
-	bool management_units; /* units that are there to manage an array by, too */
+	bool management_units; /* also create maps for array management LUNs */
 };
 
-/** Where cluster id and node id come from, unless they are set here. */
+/** Source of the cluster ID and node ID if the configuration does not set them. */
 enum config_ids_source {
-	CONFIG_IDS_STATIC,   /* this file, else what `pathctl node` set */
+	CONFIG_IDS_STATIC,   /* the values set with `pathctl node` */
 	CONFIG_IDS_COROSYNC, /* corosync's configuration */
 };
 
-/** [reservation]: who may write to units that several hosts share. */
+/** [reservation]: persistent reservations, which control write access to shared LUNs. */
 struct config_reservation {
-	bool use;            /* without ids nothing is registered, and the daemon says it */
+	bool use;            /* without IDs the daemon registers nothing, and reports that */
 	uint64_t cluster_id; /* 0: not set */
 	uint16_t node_id;    /* 0: not set */
 	enum config_ids_source ids_from;
-	enum scsi_pr_type type; /* NONE: the best that the unit can */
-	bool reserve;        /* keep a reservation; false: keys only */
-	bool join;           /* register at first sight; false: wait for `pathctl pr join` */
-	bool rejoin;         /* register again after the unit forgot all keys */
-	bool aptpl;          /* ask the unit to keep keys over its power loss */
+	enum scsi_pr_type type; /* NONE: the best type that the LUN supports */
+	bool reserve;        /* hold a reservation; false: only register keys */
+	bool join;           /* register when a LUN appears; false: wait for `pathctl pr join` */
+	bool rejoin;         /* register again after the LUN has lost all keys */
+	bool aptpl;          /* request that keys persist through a power loss */
 	enum dsm_reservation_abort abort;
-	char arbiter[CONFIG_TEXT_MAX]; /* WWID of a map; "": none */
-	struct config_storage missing[CONFIG_STORAGES_MAX]; /* a fence is complete without them */
+	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that is fenced first; "": none */
+	/* targets or WWIDs that a fence may skip while they are unavailable */
+	struct config_storage missing[CONFIG_STORAGES_MAX];
 	size_t missing_count;
 	uint32_t check_interval_ms;  /* 1000 .. 60000 */
 	uint32_t command_timeout_ms; /* 1000 .. 600000 */
@@ -223,25 +230,25 @@ struct config_reservation {
 
 /** [nbd] */
 struct config_nbd {
-	unsigned int socket_mode; /* octal rights */
-	char socket_group[64];    /* "": the daemon's */
+	unsigned int socket_mode; /* permission bits */
+	char socket_group[64];    /* "": the daemon's group */
 	bool structured_replies;
 	bool multi_conn;
-	uint32_t max_clients;     /* of one map */
+	uint32_t max_clients;     /* per map */
 	uint32_t memory_mib;
 	uint32_t handshake_timeout_ms;
 };
 
-#define CONFIG_FILE_NAME_SIZE 272 /* "conf.d/" and a file's name */
+#define CONFIG_FILE_NAME_SIZE 272 /* "conf.d/" plus a file name */
 
-/** A file as it was read. */
+/** The contents of one configuration file. */
 struct config_file {
-	char name[CONFIG_FILE_NAME_SIZE]; /* as errors call it */
-	char *text;                       /* NULL: it is not there, or could not be read */
+	char name[CONFIG_FILE_NAME_SIZE]; /* name used in error messages */
+	char *text;                       /* NULL: missing or unreadable */
 	size_t length;
 };
 
-/** Everything; immutable once loaded. */
+/** The complete configuration; immutable once loaded. */
 struct config {
 	struct config_daemon daemon;
 	struct config_initiator initiator;
@@ -251,92 +258,110 @@ struct config {
 	struct config_claim claim;
 	struct config_reservation reservation;
 	struct config_nbd nbd;
-	struct config_device *devices; /* in the order of the files; the last match counts */
+	struct config_device *devices; /* in file order; the last match wins */
 	size_t device_count;
-	struct wishes *wishes; /* what there should be, see wish.h; NULL: files say nothing of it */
-	struct config_file *files; /* that it was read from, until config_keep_files(); the first is pathd.conf */
+	struct wishes *wishes; /* declared objects, see wish.h; NULL: none */
+	/* The source files, pathd.conf first. Freed by config_backup_files(). */
+	struct config_file *files;
 	size_t file_count;
 };
 
-/** config_new - the built-in defaults. NULL: out of memory. */
+/** config_new - allocate a configuration with the built-in defaults. NULL: out of memory. */
 struct config *config_new(void);
 void config_free(struct config *config);
 void config_freep(struct config **config);
 
 /**
- * config_load - read @path, then @dropin_dir/ *.conf in the order of their names; later values win.
- * @path: NULL or missing file: only when @must_exist is false
- * @dropin_dir: NULL or missing: none
+ * config_load - read @path, then the .conf files in @dropin_dir, sorted by name.
+ * @path: may be NULL or missing only if @must_exist is false
+ * @dropin_dir: may be NULL or missing
  *
- * Returns 0 and *out, or -EINVAL (the first error, `weight=0: must be 1 to 1000, pathd.conf:12`)
- * or the errno of reading in @fault. Blocks: start-up, or a pool job on reload.
+ * Later values override earlier ones. Returns 0 and sets *out. On failure @fault holds -EINVAL with
+ * the first error (`weight=0: must be 1 to 1000, pathd.conf:12`), or the errno of the failed read.
+ * Blocks, so call it at startup, or from a pool job on reload.
  */
 int config_load(const char *path, bool must_exist, const char *dropin_dir, struct config **out,
 		struct fault *fault);
 
 /**
- * config_load_kept - the same at a start, which a mistake in @dropin_dir must not prevent: there a wrong file
- * says what it said when all were right last. One that is new, and wrong, says nothing.
- * @kept_dir: of config_keep_files()
- * @mistake: the first one, with what counts instead; code 0: there is none
+ * config_load_fallback - like config_load(), but tolerate invalid files in @dropin_dir.
+ * @backup_dir: the directory that config_backup_files() wrote
+ * @first_error: receives the first error that was tolerated; code 0: none
+ *
+ * For startup, which such a file must not prevent. An invalid file is replaced by its backup from
+ * the last valid configuration, or is ignored if it has no backup.
  */
 int config_load_kept(const char *path, bool must_exist, const char *dropin_dir, const char *kept_dir,
 		     struct config **out, struct fault *mistake, struct fault *fault);
 
 /**
- * config_keep_files - all of them are right: what conf.d/ has is copied to @kept_dir, where that is another
- * than before. Blocks. Returns 0, or -errno in @fault.
+ * config_backup_files - copy the conf.d/ files of a valid configuration to @backup_dir.
+ *
+ * Writes only files that have changed, and frees @config->files. Blocks. Returns 0, or a negative
+ * errno in @fault.
  */
 int config_keep_files(struct config *config, const char *kept_dir, struct fault *fault);
 void config_drop_files(struct config *config);
 
 /**
- * config_load_files - from memory, in this order.
- * @wrong: which one an error is about; @count: all of them together
+ * config_load_files - parse files that are already in memory, in array order.
+ * @bad_index: on error, the index of the invalid file, or @count if only their combination is
+ *   invalid
  */
 int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *wrong,
 		      struct fault *fault);
 
-/** config_load_text - one file's content from memory; @name is what errors call it. */
+/** config_load_text - parse one file from memory. @name is used in error messages. */
 int config_load_text(const char *name, const char *text, struct config **out,
 		     struct fault *fault);
 
 /**
- * config_keep_fixed - a reload: options of @new that take effect at start only get @old's values.
+ * config_keep_fixed - on reload, copy the startup-only options from @old to @new.
  *
- * Returns the first one (section.key) that had another value and needs a restart, or NULL. Static
- * storage.
+ * Returns the first such option ("section.key") whose value differed and so needs a restart, or
+ * NULL. The string is in static storage.
  */
 const char *config_keep_fixed(const struct config *old, struct config *new);
 
-/** config_visit_changes - each option (section.key) that has another value now; "device": of such sections. */
+/**
+ * config_visit_changes - call @visit for each option ("section.key") that differs.
+ *
+ * Any change in the [device] sections is reported once, as "device".
+ */
 void config_visit_changes(const struct config *old, const struct config *new,
 			  void (*visit)(void *owner, const char *option), void *owner);
 
-/** config_map_for - the map options of a unit; @vendor and @product as INQUIRY gave them, trimmed. */
+/**
+ * config_map_for - return the map options for a LUN.
+ *
+ * @vendor and @product are the INQUIRY strings without their padding.
+ */
 const struct config_map *config_map_for(const struct config *config, const char *vendor,
 					const char *product);
 
 enum config_verdict {
-	CONFIG_LEAVES,      /* the unit is left alone */
-	CONFIG_TAKES_PAIRS, /* it becomes a map when it has a second path, or had a map before */
-	CONFIG_TAKES,       /* it becomes a map */
+	CONFIG_LEAVES,      /* do not create a map */
+	CONFIG_TAKES_PAIRS, /* create a map if the LUN has a second path or had a map before */
+	CONFIG_TAKES,       /* create a map */
 };
 
-/** config_claims_others - may units of other transports than iSCSI become maps? */
+/** config_claims_others - return whether LUNs of non-iSCSI transports can get maps. */
 bool config_claims_others(const struct config *config);
 
-/** config_claims - does the unit become a map? @transport: "iscsi", "fc", … */
+/** config_claims - decide whether a LUN gets a map. @transport is "iscsi", "fc", … */
 enum config_verdict config_claims(const struct config *config, const char *vendor,
 				  const char *product, const char *transport);
 
-/** config_same_storage - does the administrator say that both targets belong to one storage? */
+/** config_same_array - return whether same-storage lists both targets as one array. */
 bool config_same_storage(const struct config *config, const char *target, const char *other);
 
-/** config_may_be_missing - is a fence complete without this? @name: of a target, or a map's identity */
+/**
+ * config_optional_for_fence - return whether may-be-missing matches @name.
+ * @name: a target name or a map's WWID
+ */
 bool config_may_be_missing(const struct config *config, const char *name);
 
-/** A row of the option table, for help and tests. */
+/** Description of one option, for help output and tests. */
 struct config_option_info {
 	const char *section;
 	const char *key;
@@ -344,17 +369,18 @@ struct config_option_info {
 	char default_value[CONFIG_TEXT_MAX]; /* as it would be written in the file */
 	const char *help;        /* one line */
 	bool live;               /* applied by a reload */
-	const char *plane;       /* "engine" or "kernel": the other one does not look at it; NULL */
+	const char *plane; /* "engine" or "kernel" if only that data plane uses it, else NULL */
 };
 
-/** config_option_at - the @index'th option in the order of help; false at the end. */
+/** config_option_at - describe option @index, in help order. Returns false beyond the last. */
 bool config_option_at(size_t index, struct config_option_info *out);
 
 /**
- * config_idle - what is not as usual and makes no difference, as @plane does not look at it:
- * "coalesce, rr-min-io". Allocates.
+ * config_ignored_options - list the non-default options that data plane @plane ignores.
+ *
+ * Writes a list such as "coalesce, rr-min-io" to @text. Allocates temporary memory.
  */
 void config_idle(const struct config *config, const char *plane, char *text, size_t size);
 
-/** config_print_help - what `pathd --help-config` shows: all options as a commented file. */
+/** config_print_help - print all options as a commented file, for `pathd --help-config`. */
 void config_print_help(FILE *out);

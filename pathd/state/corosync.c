@@ -31,7 +31,7 @@ int corosync_ids(const struct corosync_facts *facts, uint64_t *cluster_id, uint1
 	sha256_init(&state);
 	sha256_update(&state, strlen(name), (const uint8_t *)name);
 	sha256_digest(&state, sizeof(digest), digest);
-	/* 0 would mean "none"; a name that comes to that is not worth a rule. */
+	/* A cluster ID of 0 means "not set", so use 1 in that unlikely case. */
 	*cluster_id = get_be64(digest) >> 16 ?: 1;
 	*node_id = (uint16_t)facts->node_id;
 	return 0;
@@ -54,7 +54,10 @@ static uint32_t read_node_id(cmap_handle_t handle)
 
 	if (cmap_get_uint32(handle, "runtime.votequorum.this_node_id", &id) == CS_OK)
 		return id;
-	/* Without a quorum provider. The position itself changes with the list. */
+	/*
+	 * Without a quorum provider, look the ID up in the node list. The position is not usable as
+	 * an ID, because it changes with the list.
+	 */
 	if (cmap_get_uint32(handle, "nodelist.local_node_pos", &position) != CS_OK)
 		return 0;
 	snprintf(name, sizeof(name), "nodelist.node.%u.nodeid", position);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Cluster id and node id from corosync's configuration map, for reservation keys. Source:
- * corosync.conf(5), "nodeid" and "cluster_name"; cmap_keys(7).
+ * Derives the cluster ID and node ID of reservation keys from corosync's configuration map (cmap).
+ * Source: corosync.conf(5), "nodeid" and "cluster_name"; cmap_keys(7).
  */
 #pragma once
 
@@ -9,16 +9,19 @@
 
 struct fault;
 
-/** What corosync says. Texts may be NULL. */
+/** Values read from corosync. The strings may be NULL. */
 struct corosync_facts {
 	uint32_t node_id;         /* 0: unknown */
-	const char *cluster_uuid; /* newer tools write one; it survives another name */
+	const char *cluster_uuid; /* written by newer tools; survives a cluster rename */
 	const char *cluster_name;
 };
 
 /**
- * corosync_ids - the first 6 bytes of the SHA-256 of the UUID, or else of the name; and the node id
- * as it is: one that does not fit is refused, because two that are cut could be the same.
+ * corosync_ids - compute the cluster ID and node ID from corosync's values.
+ *
+ * The cluster ID is the first 6 bytes of the SHA-256 of the cluster UUID, or of the cluster name if
+ * there is no UUID. The node ID is used unchanged. A node ID above 65535 is rejected, because
+ * truncated IDs could collide.
  *
  * Returns 0, or -ERANGE or -ENODATA in @fault. Never blocks.
  */
@@ -26,9 +29,9 @@ int corosync_ids(const struct corosync_facts *facts, uint64_t *cluster_id, uint1
 		 struct fault *fault);
 
 /**
- * corosync_read_ids - ask the corosync of this machine. Blocks: for the pool.
+ * corosync_read_ids - query the local corosync for both IDs. Blocks, so run it in the pool.
  *
- * Returns 0; -EAGAIN while corosync does not answer, so ask again later; -EOPNOTSUPP when pathd was
- * built without it; or as corosync_ids().
+ * Returns 0; -EAGAIN if corosync does not respond (retry later); -EOPNOTSUPP if pathd was built
+ * without libcmap; or an error of corosync_ids().
  */
 int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);

@@ -12,20 +12,20 @@
 #include "pool.h"
 
 #define ENTRY_BYTES 4096
-#define ENTRY_BYTES_MAX (16 << 20) /* our limit: of a group with all its members */
+#define ENTRY_BYTES_MAX (16 << 20) /* our limit: a group entry with all its members */
 
-/* Owned by the pool's job: a thread may be stuck in it when the daemon ends. */
+/* Owned by the pool job, because its thread may still be blocked when the daemon exits. */
 struct question {
 	struct pool_job job;
 	sem_t answered;
 	char name[GROUP_NAME_MAX];
 	int code;
 	uint32_t gid;
-	group_found_fn later; /* NULL: nobody waits any more */
+	group_found_fn later; /* NULL: group_find() returns the result itself */
 	void *owner;
 };
 
-/* What getgrnam_r(3) says where it knows of no such group differs from service to service. */
+/* The error that getgrnam_r(3) returns for an unknown group depends on the name service. */
 static int read_error(int error)
 {
 	const bool unknown = error == 0 || error == ENOENT || error == ESRCH || error == EBADF ||
@@ -76,7 +76,7 @@ static bool await(struct question *question, uint32_t wait_ms)
 	struct timespec until;
 	int result;
 
-	clock_gettime(CLOCK_MONOTONIC, &until); /* the other one is often set when a machine starts */
+	clock_gettime(CLOCK_MONOTONIC, &until); /* CLOCK_REALTIME is often stepped during boot */
 	until.tv_sec += wait_ms / 1000;
 	until.tv_nsec += (long)(wait_ms % 1000) * 1000000;
 	if (until.tv_nsec >= 1000000000) {

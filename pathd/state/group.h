@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Which number a group of the configuration has. The name service that knows it may hang, and may wait
- * for storage of ours: so a thread of the pool asks it.
+ * Resolves a group name from the configuration to a GID. The name service can hang, possibly on
+ * storage that pathd manages, so the lookup runs in a pool thread.
  */
 #pragma once
 
@@ -11,16 +11,17 @@ struct pool;
 
 #define GROUP_NAME_MAX 64
 
-/** @code: as group_find() returns it; @name: as asked for. */
+/** Callback for a late result. @code is as for group_find(); @name is the requested name. */
 typedef void (*group_found_fn)(void *owner, const char *name, int code, uint32_t gid);
 
 /**
- * group_find - ask, and wait for the answer for @wait_ms at most. Set-up only.
+ * group_find - look up a group and wait up to @wait_ms for the result. For startup only.
  * @name: shorter than GROUP_NAME_MAX
- * @later: called in the loop when the answer comes after that; maybe not before pool_free()
+ * @later: called in the main loop if the result arrives after the wait, possibly as late as
+ *   pool_free()
  *
- * Returns 0 and *gid, -ENOENT: there is no such group, -EINPROGRESS: @later will tell, or what the name
- * service met.
+ * Returns 0 and sets *gid; -ENOENT if the group does not exist; -EINPROGRESS if @later will deliver
+ * the result; or the name service's error.
  */
 int group_find(struct pool *pool, const char *name, uint32_t wait_ms, uint32_t *gid,
 	       group_found_fn later, void *owner);

@@ -93,8 +93,10 @@ struct hash_node *hash_next(const struct hash_node *node)
 	return alike(node->next, node->hash);
 }
 
-/* FNV-1a, and a last mix, as the low bits choose the bucket. Targets choose the bytes: a table that
- * they fill with collisions has no more nodes than they have units. */
+/*
+ * FNV-1a with a final mixing step, because the low bits select the bucket. Targets control the
+ * input, but even a target that forces collisions cannot add more nodes than it has LUNs.
+ */
 uint64_t hash_bytes(const void *bytes, size_t length)
 {
 	const uint8_t *at = bytes;

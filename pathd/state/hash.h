@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An intrusive hash table: nodes live in the objects. Whoever looks something up walks the nodes of
- * a hash and compares the keys itself; equal keys may be there more than once.
+ * An intrusive hash table: nodes are embedded in the objects. For a lookup, the caller iterates
+ * over the nodes with a given hash value and compares the keys itself. Duplicate keys are allowed.
  */
 #pragma once
 
@@ -18,20 +18,23 @@ struct hash_node {
 #define HASH_FIRST_BUCKETS 8
 
 struct hash {
-	struct hash_node **buckets; /* ->first, or owned */
+	struct hash_node **buckets; /* ->first, or allocated */
 	size_t bucket_count;        /* a power of two */
 	size_t count;
 	struct hash_node *first[HASH_FIRST_BUCKETS];
 };
 
 void hash_init(struct hash *hash);
-/** The nodes are left as they are. */
+/** Empty the table and free its buckets. Does not touch the nodes. */
 void hash_clear(struct hash *hash);
-/** @node: of no table now. Short of memory the table gets slower, not wrong. */
+/** Insert @node, which must not be in a table. If memory is short, the table only gets slower. */
 void hash_put(struct hash *hash, struct hash_node *node, uint64_t key_hash);
-/** @node: in this table. */
+/** Remove @node, which must be in this table. */
 void hash_remove(struct hash *hash, struct hash_node *node);
-/** The first node of this hash, or NULL; then hash_next(). Others of the table may come or go. */
+/**
+ * Return the first node with @key_hash, or NULL. Continue with hash_next(). Other nodes may be
+ * inserted or removed during the iteration.
+ */
 struct hash_node *hash_first(const struct hash *hash, uint64_t key_hash);
 struct hash_node *hash_next(const struct hash_node *node);
 
@@ -39,7 +42,7 @@ uint64_t hash_bytes(const void *bytes, size_t length);
 uint64_t hash_text(const char *text);
 uint64_t hash_number(uint64_t number);
 
-/** The struct that holds @member at @node; NULL for NULL. */
+/** Return the struct that embeds @node as @member, or NULL if @node is NULL. */
 #define hash_entry(node, type, member)                                          \
 	({                                                                      \
 		struct hash_node *node_ = (node);                               \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The first initiator name of a host: the one it has, or one that no other host has. */
+/* A host's default initiator name: open-iscsi's name if it has one, otherwise a new unique name. */
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -40,7 +40,7 @@ static const char *full_name(const struct hostent *entry, const char *host)
 	return NULL;
 }
 
-/* A short host name stands in /etc/hosts with its domain. No server is asked: none may answer. */
+/* Qualify a short host name from /etc/hosts. DNS is not used, because it may not respond. */
 static void add_domain(char host[ISCSI_HOST_SIZE])
 {
 	const struct hostent *entry;

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What targets shall call a host that nobody has given an initiator name yet. */
+/* Chooses the initiator name of a host for which none has been configured. */
 #pragma once
 
 #include "pathd/iscsi-name.h"
 
 struct fault;
 
-/** Where open-iscsi keeps the host's name: storage may know the host by it already. */
+/** open-iscsi's initiator name file. Targets may already know the host by that name. */
 #define HOST_NAME_FILE "/etc/iscsi/initiatorname.iscsi"
 
 /**
- * host_name_read - the name in a file as open-iscsi writes it.
- * @out: untouched on failure
+ * host_name_read - read the initiator name from a file in open-iscsi's format.
+ * @out: unchanged on failure
  *
- * Returns 0, or with the reason in @fault -ENOENT (no file, or no name in it), -EINVAL (none that a
- * node may have), or why the file cannot be read. Blocks.
+ * Returns 0, or in @fault: -ENOENT (no file, or no name in it), -EINVAL (not a valid iSCSI name),
+ * or the error from opening the file. Blocks.
  */
 int host_name_read(const char *path, char out[ISCSI_NAME_SIZE], struct fault *fault);
 
 /**
- * host_name_make - a name in the host's own domain, else one of chance alone. Another one at each
- * call, so the caller keeps it.
+ * host_name_make - generate an initiator name from the host's domain, or else a random one.
  *
- * Returns 0, or a negative errno in @fault when there are no random bytes. Blocks: reads /etc/hosts.
+ * The result can differ between calls, so the caller must store it. Returns 0, or a negative errno
+ * in @fault if getrandom() fails. Blocks, because it reads /etc/hosts.
  */
 int host_name_make(char out[ISCSI_NAME_SIZE], struct fault *fault);

@@ -15,7 +15,7 @@ struct estate {
 	const struct inherit_side *early;
 	const struct inherit_side *heir;
 	const char *boot;
-	struct store_image left; /* by the early daemon */
+	struct store_image left; /* the early-boot instance's database */
 	struct store_image own;
 	struct store_change *changes;
 	size_t count;
@@ -36,14 +36,17 @@ static struct store_change *add_change(struct estate *estate, enum store_change_
 
 /* ---- slots ---- */
 
-/* Those of earlier boots end with this start. */
+/*
+ * Return whether @own is a current login to the target. Logins of earlier boots expire at this
+ * start.
+ */
 static bool counts(const struct estate *estate, const struct store_login *own, const char *target_name)
 {
 	return strcmp(own->target_name, target_name) == 0 &&
 	       (!*own->boot || strcmp(own->boot, estate->boot) == 0);
 }
 
-/* To another of the early logins. */
+/* Return whether @slot has already been assigned to another early login. */
 static bool is_given(const struct estate *estate, const char *target_name, uint16_t slot)
 {
 	for (size_t i = 0; i < estate->count; i++) {
@@ -103,7 +106,7 @@ static int reseal(const struct estate *estate, struct secret_sealed *sealed, str
 	return secret_seal(estate->heir->key, &secret, sealed, fault);
 }
 
-/* NULL: it was never tried. */
+/* Returns NULL if the login was never attempted. */
 static const struct store_isid *find_isid(const struct estate *estate, const struct store_login *login)
 {
 	const char *name = *login->initiator_name ? login->initiator_name : estate->left.node.name;
@@ -118,7 +121,10 @@ static const struct store_isid *find_isid(const struct estate *estate, const str
 	return NULL;
 }
 
-/* The heir's own credentials may be older than the firmware's, and nothing can be mended without the disk. */
+/*
+ * Return whether to keep the early credentials as a fallback. The successor's own credentials may
+ * be older than the firmware's, and they cannot be fixed while the disk is unreachable.
+ */
 static bool needs_former(const struct estate *estate, const struct store_login *own,
 			 const struct store_credentials *early)
 {
@@ -158,7 +164,7 @@ static int inherit_login(struct estate *estate, const struct store_login *early,
 	return 0;
 }
 
-/* A host without a name of its own goes by the one that has let it in. */
+/* A host without a stored initiator name adopts the one with which the early logins succeeded. */
 static void inherit_name(struct estate *estate)
 {
 	struct store_node *node;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The early daemon has a state folder of its own, in memory. What the next one needs of it to bring its
- * sessions back is carried over: logins with their secrets, for this boot, and ISIDs.
+ * Transfers state from the early-boot instance, whose state directory is in memory, to its
+ * successor. The successor needs the logins with their secrets (valid for this boot only) and the
+ * ISIDs in order to reconnect the early sessions.
  */
 #pragma once
 
@@ -9,19 +10,19 @@ struct fault;
 struct secret_key;
 struct store;
 
-/** A state folder that is open. */
+/** An open state directory. */
 struct inherit_side {
 	struct store *store;
 	const struct secret_key *key;
 };
 
 /**
- * inherit_logins - each login of @early becomes one of @heir, all or none.
- * @boot: the kernel's id of this one
+ * inherit_logins - copy all logins of @early to @successor in one transaction.
+ * @boot: the kernel's current boot ID
  *
- * Where @heir has a login through the same portal and interface, that one gets the ISID, and the early
- * credentials as its former ones. Doing it twice changes nothing more. Returns 0, or a negative errno in
- * @fault. Blocks.
+ * If @successor already has a login with the same portal and interface, that login receives the
+ * early ISID, and the early credentials are stored as its previous credentials. The call is
+ * idempotent. Returns 0, or a negative errno in @fault. Blocks.
  */
 int inherit_logins(const struct inherit_side *early, const struct inherit_side *heir, const char *boot,
 		   struct fault *fault);

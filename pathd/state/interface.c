@@ -13,9 +13,9 @@
 #include "pathd/plane.h"
 #include "route.h"
 
-#define ROUTE_UP 0x1 /* RTF_UP and RTF_GATEWAY of linux/route.h, which does not go with net/if.h */
+#define ROUTE_UP 0x1 /* RTF_UP and RTF_GATEWAY from linux/route.h, which conflicts with net/if.h */
 #define ROUTE_GATEWAY 0x2
-#define ROUTE_LOCAL 0x80000000 /* of this host itself */
+#define ROUTE_LOCAL 0x80000000 /* RTF_LOCAL: route to an address of this host */
 
 static bool is_name(const char *from)
 {
@@ -36,7 +36,7 @@ int interface_check(const char *from, struct fault *fault)
 			 PLANE_FROM_SIZE - 1);
 }
 
-/* A part of a bond or a bridge sends, but never gets an answer: that goes to the whole. */
+/* Reject a member of a bond or bridge. It can send, but replies arrive on the master device. */
 static int refuse_part(const char *name, struct fault *fault)
 {
 	static const char *const marks[] = { "bonding_slave", "brport" };
@@ -57,7 +57,7 @@ static int refuse_part(const char *name, struct fault *fault)
 	return 0;
 }
 
-/* The interface that has the address. */
+/* Find the interface that has @address. */
 static int find_owner(const char *from, const union resolve_address *address, char name[IF_NAMESIZE],
 		      struct fault *fault)
 {
@@ -71,7 +71,7 @@ static int find_owner(const char *from, const union resolve_address *address, ch
 	return 0;
 }
 
-/* Interfaces have further names, and only those may be so long. */
+/* A name that does not fit in IF_NAMESIZE can only be an alternative interface name. */
 static int find_named(const char *from, char name[IF_NAMESIZE], struct fault *fault)
 {
 	cleanup(closep) int fd = -1;
@@ -113,7 +113,7 @@ int interface_bind(int fd, const char *from, struct fault *fault)
 		return fault_set(fault, -errno, "cannot leave by interface %s: %s", name,
 				 strerror(errno));
 	}
-	/* It may have been another of its names. */
+	/* Read the primary name back, because @from may have been an alternative name. */
 	return read_bound(fd, name) < 0 ? 0 : refuse_part(name, fault);
 }
 
@@ -169,7 +169,7 @@ void interface_of(int fd, char name[IF_NAMESIZE])
 		interface_to(&peer, name);
 }
 
-/* ---- links ---- */
+/* ---- on-link routes ---- */
 
 static bool covers(const uint8_t *net, unsigned int bits, const uint8_t *address)
 {
@@ -179,7 +179,10 @@ static bool covers(const uint8_t *net, unsigned int bits, const uint8_t *address
 	       (bits % 8 == 0 || (net[whole] ^ address[whole]) >> (8 - bits % 8) == 0);
 }
 
-/* Interface, then network, gateway, flags, three more, and the mask: as 32 bits of this processor. */
+/*
+ * Fields of /proc/net/route: interface, network, gateway, flags, three ignored fields, mask.
+ * Addresses are printed as native-endian 32-bit integers.
+ */
 static bool on_link4(const char *line, const struct sockaddr_in *to, char name[IF_NAMESIZE])
 {
 	unsigned int net, gateway, flags, mask;
@@ -189,7 +192,10 @@ static bool on_link4(const char *line, const struct sockaddr_in *to, char name[I
 	       (to->sin_addr.s_addr & mask) == net;
 }
 
-/* Network, its bits, source, its bits, gateway, metric, two counters, flags, interface. */
+/*
+ * Fields of /proc/net/ipv6_route: network, prefix length, source, prefix length, gateway, metric,
+ * two counters, flags, interface.
+ */
 static bool on_link6(const char *line, const struct sockaddr_in6 *to, char name[IF_NAMESIZE])
 {
 	unsigned int bits, flags;

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * By which network interface a connection leaves. People name one by its name, or by an address that it
- * has, which may move to another. Nothing here waits for whoever changes interfaces, as the kernel's list of
- * them would, nor has the kernel look for a module where none has that name, as if_nametoindex(3) does.
+ * Selects and reports the outgoing network interface of a connection. The user specifies an
+ * interface by name or by one of its addresses, and an address can move to another interface.
+ *
+ * These functions avoid listing the kernel's interfaces, which blocks while an interface is being
+ * reconfigured. They also avoid if_nametoindex(3), which makes the kernel try to load a module if
+ * the name is unknown.
  */
 #pragma once
 
@@ -15,40 +18,47 @@
 
 struct fault;
 
-/** interface_check - can @from name one? 0, or -EINVAL with the reason in @fault. */
+/**
+ * interface_check - check that @from is a valid interface name or a numeric address.
+ *
+ * Returns 0, or -EINVAL in @fault.
+ */
 int interface_check(const char *from, struct fault *fault);
 
 /**
- * interface_find - the name of the one that @from means now.
- * @name: IF_NAMESIZE bytes; untouched on failure
+ * interface_find - resolve @from to the current name of its interface.
+ * @name: IF_NAMESIZE bytes; unchanged on failure
  *
- * Returns 0, or in @fault -ENODEV: it is not there; -ENOTUNIQ: it is a part of another, which has the
- * addresses (a bond, a bridge).
+ * Returns 0, or in @fault: -ENODEV if the interface does not exist; -ENOTUNIQ if it is a member of
+ * a bond or bridge, which holds the addresses.
  */
 int interface_find(const char *from, char name[IF_NAMESIZE], struct fault *fault);
 
 /**
- * interface_bind - have a new socket leave by that interface, whatever the routes say.
- * Returns 0, or in @fault as above, or -EPERM: before Linux 5.7 that needs CAP_NET_RAW.
+ * interface_bind - bind a new socket to interface @from, overriding the routing table.
+ *
+ * Returns 0, or in @fault an error of interface_find(), or -EPERM: before Linux 5.7,
+ * SO_BINDTODEVICE requires CAP_NET_RAW.
  */
 int interface_bind(int fd, const char *from, struct fault *fault);
 
-/** interface_bound - its number where a socket was bound to one; else 0. */
+/** interface_bound - return the index of the interface that a socket is bound to, or 0. */
 int interface_bound(int fd);
 
-/** interface_same - do both mean the same interface now? */
+/** interface_same - return whether @a and @b currently refer to the same interface. */
 bool interface_same(const char *a, const char *b);
 
-/** interface_to - by which one the kernel reaches @to; "" where it does not. */
+/** interface_to - get the interface through which the kernel routes to @to; "" if no route. */
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE]);
 
-/** interface_of - by which one a connected socket leaves; "": not known. */
+/** interface_of - get the outgoing interface of a connected socket; "" if unknown. */
 void interface_of(int fd, char name[IF_NAMESIZE]);
 
 /**
- * interface_next - the next one on whose link @to is: no router is between.
- * @routes: /proc/net/route, or /proc/net/ipv6_route for an IPv6 address; read from where it stands
+ * interface_next - find the next interface that reaches @to directly, without a gateway.
+ * @routes: /proc/net/route, or /proc/net/ipv6_route for an IPv6 address; read from its current
+ *   position
  *
- * Returns false after the last.
+ * Returns false if there are no more.
  */
 bool interface_next(FILE *routes, const union resolve_address *to, char name[IF_NAMESIZE]);

@@ -9,7 +9,7 @@
 
 #define QUALIFIERS 65536U
 
-/* One slot of one initiator and target; the tree is ordered by all three. */
+/* One slot of one initiator and target. The ->slots tree is sorted by all three. */
 struct slot {
 	uint16_t slot;
 	bool stored;
@@ -22,9 +22,10 @@ struct slot {
 struct isids {
 	uint32_t host_random;
 	uint32_t count;
-	void *slots; /* tsearch(3) trees: by slot, and by ISID; */
+	void *slots; /* tsearch(3) tree by slot; ->used has the same entries by ISID */
 	void *used;
-	void *numbered; /* the first of each slot, under whichever initiator name */
+	/* tree of the first entry of each target and slot, for any initiator name */
+	void *numbered;
 };
 
 static int compare_names(const struct slot *a, const struct slot *b)
@@ -195,7 +196,9 @@ int isids_choose(struct isids *isids, const char *initiator_name, const char *ta
 		*is_new = !(*found)->stored;
 		return 0;
 	}
-	/* The slot's own number first; another only where a stored one is in the way. */
+	/*
+	 * Prefer the slot number as the qualifier. Try the following ones if that ISID is in use.
+	 */
 	for (uint32_t i = 0; i < QUALIFIERS; i++) {
 		wanted.isid = iscsi_isid_make(isids->host_random, (uint16_t)(slot + i));
 		if (tfind(&wanted, &isids->used, compare_isids))

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Which ISID a session uses: chosen once for (initiator name, target name, slot) and kept for
- * ever, since reservations are bound to it. Slot numbers are used alike for all targets (the
- * conservative reuse of RFC 7143, 10.1.1), so ISIDs are unique for one initiator and target.
- * In memory, for the loop thread; what it chooses the caller stores.
+ * ISID allocation. An ISID is chosen once for each (initiator name, target name, slot) and never
+ * changes, because persistent reservations are bound to it. A slot is the index of a session among
+ * the sessions to one target. The same slot gets the same ISID on every target (conservative reuse,
+ * RFC 7143, 10.1.1), so ISIDs are unique only per initiator and target.
+ *
+ * The table is in memory and belongs to the main loop thread. The caller stores new ISIDs.
  */
 #pragma once
 
@@ -15,44 +17,52 @@
 
 struct isids;
 
-/** isids_new - with all stored ones, copied. NULL: out of memory. */
+/** isids_new - create the table from a copy of the stored ISIDs. NULL: out of memory. */
 struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, size_t count);
 void isids_free(struct isids *isids);
 
 /**
- * isids_choose - the ISID of a slot.
- * @is_new: true: not on disk yet. The caller submits STORE_PUT_ISID with *out, calls isids_stored()
- *	when that is acknowledged, and only then logs in
+ * isids_choose - return the ISID of a slot, allocating one if necessary.
+ * @is_new: set to true if the ISID is not on disk yet. The caller must then submit STORE_PUT_ISID
+ *   with *out, call isids_stored() when that completes, and only then log in.
  *
- * Returns 0 and *out, -ENOMEM, or -ENOSPC: all 65536 of this initiator and target are used.
+ * Returns 0 and sets *out; -ENOMEM; or -ENOSPC if all 65536 ISIDs of this initiator and target are
+ * in use.
  */
 int isids_choose(struct isids *isids, const char *initiator_name, const char *target_name,
 		 uint16_t slot, struct store_isid *out, bool *is_new);
 
-/** isids_find_slot - which one has this ISID. False: none has, and @slot stays. */
+/** isids_find_slot - find the slot that has @isid. If none has, returns false and leaves @slot. */
 bool isids_find_slot(const struct isids *isids, const char *initiator_name, const char *target_name,
 		     const struct iscsi_isid *isid, uint16_t *slot);
 
-/** isids_has_target - has anybody of this host ever logged in there? */
+/** isids_has_target - return whether this host has ever allocated an ISID for the target. */
 bool isids_has_target(const struct isids *isids, const char *target_name);
 
 /**
- * isids_number - which of all slots this is, in the order of their first ISIDs and from 1 on: the same at each
- * start, also after the initiator got another name. Of one without an ISID: which it will be.
+ * isids_number - return the session number of a slot.
+ *
+ * The slots of all targets are numbered from 1, in the order in which they got their first ISID.
+ * The number is stable across restarts and changes of the initiator name. For a slot without an
+ * ISID, returns the number that it would get.
  */
 uint32_t isids_number(const struct isids *isids, const char *target_name, uint16_t slot);
 
 /**
- * isids_renumber - isids_number() of this slot is another from now on. True: it has changed, and the caller
- * submits STORE_PUT_SESSION_NUMBER. A slot without an ISID has no number to change.
+ * isids_renumber - change the number that isids_number() returns for a slot.
+ *
+ * Returns true if the number has changed; the caller must then submit STORE_PUT_SESSION_NUMBER.
+ * Does nothing for a slot without an ISID.
  */
 bool isids_renumber(struct isids *isids, const struct store_session_number *given);
 
 /**
- * isids_keep - the slot has this ISID already: its session is in the kernel. @is_new as above.
- * Returns 0, -ENOMEM, or -EEXIST: the slot has another ISID, or the ISID another slot.
+ * isids_adopt - record the ISID of a session that already exists in the kernel.
+ * @is_new: as for isids_choose()
+ *
+ * Returns 0, -ENOMEM, or -EEXIST if the slot has another ISID or the ISID belongs to another slot.
  */
 int isids_keep(struct isids *isids, const struct store_isid *kept, bool *is_new);
 
-/** isids_stored - STORE_PUT_ISID of @stored succeeded. */
+/** isids_stored - record that STORE_PUT_ISID has succeeded for @stored. */
 void isids_stored(struct isids *isids, const struct store_isid *stored);

@@ -6,11 +6,11 @@
 
 #include "base/array.h"
 
-#define HOSTS_MAX 1024 /* our limit: targets name hosts, too */
+#define HOSTS_MAX 1024 /* our limit: targets can supply host names too */
 
 struct known_host {
 	struct list node;
-	union resolve_address address; /* zeroed: it was never reached */
+	union resolve_address address; /* all zeroes: never reached */
 	union resolve_address answer[RESOLVE_ADDRESSES_MAX];
 	size_t answer_count;
 	char name[];
@@ -59,7 +59,7 @@ static struct known_host *add(struct known_hosts *known, const char *name)
 	return host;
 }
 
-/* NULL: no memory. */
+/* Find or add the entry and mark it as most recently used. NULL: out of memory. */
 static struct known_host *use(struct known_hosts *known, const char *name)
 {
 	struct known_host *host = find(known, name);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The address at which each named host was reached last. A name server may wait for a disk of ours
- * itself, and then nobody else can tell where its storage is. Also all that it answered last.
+ * Cache of host name lookups. For each name it holds the address at which the host was last
+ * reached, and the last resolver result. The name server may itself be blocked on a disk that pathd
+ * manages, and then only this cache has the address of that storage.
  */
 #pragma once
 
@@ -11,31 +12,38 @@
 #include "base/list.h"
 #include "resolve.h"
 
-/** Zeroed, then known_hosts_init(). */
+/** Zero it, then call known_hosts_init(). */
 struct known_hosts {
-	struct list hosts; /* the one used last is the first */
+	struct list hosts; /* most recently used first */
 	size_t count;
 };
 
 void known_hosts_init(struct known_hosts *known);
 void known_hosts_clear(struct known_hosts *known);
 
-/** known_hosts_put - @host was reached at @address. Short of memory it is not remembered. */
+/** known_hosts_put - record that @host was reached at @address. Skipped if out of memory. */
 void known_hosts_put(struct known_hosts *known, const char *host,
 		     const union resolve_address *address);
 
-/** known_hosts_put_answer - a name server says that @host has these @addresses, 1 .. RESOLVE_ADDRESSES_MAX. */
+/**
+ * known_hosts_put_resolved - record the resolver's @addresses for @host.
+ * @count: 1 .. RESOLVE_ADDRESSES_MAX
+ */
 void known_hosts_put_answer(struct known_hosts *known, const char *host,
 			    const union resolve_address *addresses, size_t count);
 
-/** known_hosts_get_answer - those of the last time, with @port. Returns how many; 0: none are known. */
+/**
+ * known_hosts_get_resolved - get the last resolver result for @host, with the port set to @port.
+ *
+ * Returns the number of addresses, or 0 if none is cached.
+ */
 size_t known_hosts_get_answer(const struct known_hosts *known, const char *host, uint16_t port,
 			      union resolve_address out[RESOLVE_ADDRESSES_MAX]);
 
 /**
- * known_hosts_get - where @host was, with @port.
+ * known_hosts_get - get the address at which @host was last reached, with the port set to @port.
  *
- * Returns false when it was never reached, or that is too long ago and others were since.
+ * Returns false if the host was never reached or has been evicted from the cache.
  */
 bool known_hosts_get(const struct known_hosts *known, const char *host, uint16_t port,
 		     union resolve_address *out);

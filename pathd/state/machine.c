@@ -36,7 +36,7 @@ static bool read_value(const char *root, const char *name, char value[VALUE_SIZE
 	return true;
 }
 
-/* What a maker forgot to fill in, many machines have: "Not Specified", "To be filled by O.E.M.", … */
+/* Reject placeholders that many machines share: "Not Specified", "To be filled by O.E.M.", … */
 static bool is_serial(const char *value)
 {
 	static const char *const defaults[] = {
@@ -56,8 +56,8 @@ static void add(struct sha256_ctx *digest, const char *value)
 }
 
 /*
- * Containers on one machine see its serial numbers, but have names of their own; daemons beside each other
- * have the same name, too, but folders of their own.
+ * The hash includes the host name, because containers see the same serial numbers as their host. It
+ * includes the state directory, because several daemons on one host also share the host name.
  */
 static void read_host(const char *root, const char *state_dir, char text[MACHINE_TEXT_SIZE])
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Which machine this is: two with one initiator name must have different ISIDs, and one that starts
- * again the same. An image that is started on many machines, or a node without a disk, has another
- * /etc/machine-id each time.
+ * Identifies this host for ISID allocation. Two hosts with the same initiator name need different
+ * ISIDs, and a rebooted host must keep its ISIDs. /etc/machine-id is not sufficient: a shared image
+ * or a diskless node gets a new one at every boot.
  */
 #pragma once
 
@@ -12,27 +12,36 @@
 
 #define MACHINE_TEXT_SIZE 33
 
-/** Digests: who reads them learns neither id nor serial numbers. "": not known. */
+/** Hashes that reveal neither the machine ID nor the serial numbers. "": unknown. */
 struct machine {
-	char id[MACHINE_TEXT_SIZE];   /* of its /etc/machine-id */
-	/* Of its serial numbers, which only root may read, its host name and the state folder's. */
+	char id[MACHINE_TEXT_SIZE];   /* hash of /etc/machine-id */
+	/*
+	 * Hash of the serial numbers (readable only by root), host name and state directory path.
+	 */
 	char host[MACHINE_TEXT_SIZE];
 };
 
-/** machine_read - @root: "", or a folder that has a machine's files. */
+/** machine_read - compute this host's hashes. @root is "" or an alternative root directory. */
 void machine_read(const char *root, const char *state_dir, struct machine *out);
 
-/** machine_read_boot - the kernel's id of this boot. False, and "": it cannot be read. */
+/**
+ * machine_read_boot - read the kernel's boot ID. On failure, returns false and sets @text to "".
+ */
 bool machine_read_boot(char *text, size_t size);
 
 /**
- * machine_draw - the 24 bits that make this host's ISIDs its own: the same each time where ->host is
- * known, so that they outlive a lost state folder; else by chance. Returns 0 or a negative errno.
+ * machine_isid_random - return the 24 host-specific bits of this host's ISIDs in *out.
+ *
+ * If ->host is known, the bits are derived from it, so they survive the loss of the state
+ * directory. Otherwise they are random. Returns 0 or a negative errno.
  */
 int machine_draw(const struct machine *machine, uint32_t *out);
 
 /**
- * machine_differs - both have ids, and nothing that is known of both is the same. Another ->host alone says
- * nothing: a container has none of the ids, and another name whenever it is made anew.
+ * machine_differs - return whether @a and @b are different hosts.
+ *
+ * That requires two known and different machine IDs, and no match of ->host. A different ->host
+ * alone proves nothing: a container has no machine ID, and gets a new host name whenever it is
+ * recreated.
  */
 bool machine_differs(const struct machine *a, const struct machine *b);

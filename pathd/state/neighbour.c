@@ -7,7 +7,7 @@
 #include "pool.h"
 #include "route.h"
 
-/* Owned by the pool: the caller has no use for it. */
+/* Owned by the pool job. The caller needs no result. */
 struct neighbour {
 	struct pool_job job;
 	union resolve_address address;
@@ -48,7 +48,7 @@ static void run(struct pool_job *job)
 	    message.body.neighbour.ndm_state != NUD_INCOMPLETE)
 		return;
 	message = about(RTM_DELNEIGH, NLM_F_ACK, &route);
-	(void)route_talk(fd, &message); /* refused: the kernel's second has to pass */
+	(void)route_talk(fd, &message); /* on failure, the kernel retries within a second */
 }
 
 static void on_done(struct pool_job *job)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The next hop on the way to an address. Who was asked for while the link was down is asked again
- * by the kernel only once a second, and what waits for the answer waits as long.
+ * Speeds up ARP and neighbour discovery after an outage. If the next hop did not respond while the
+ * link was down, the kernel repeats its request only once per second, and a new connection waits
+ * that long.
  */
 #pragma once
 
@@ -10,11 +11,11 @@
 struct pool;
 
 /**
- * neighbour_ask_anew - a connection to @address did not come about: if its next hop has not answered
- * yet, have the kernel forget that it asked, so that the next attempt asks at once.
- * @interface: the connection's; 0: as the routes say
+ * neighbour_reset_incomplete - after a failed connect, delete the next hop's unresolved entry.
+ * @interface: index of the connection's interface; 0: follow the routing table
  *
- * Needs CAP_NET_ADMIN and Linux 5.0, without which nothing changes. Never blocks: it is a job of
- * @pool. Loop thread only.
+ * If the neighbour entry of the next hop to @address is in state NUD_INCOMPLETE, it is deleted, so
+ * that the next attempt sends a new request immediately. Has no effect without CAP_NET_ADMIN or
+ * before Linux 5.0. Never blocks: the work runs in @pool. Main loop thread only.
  */
 void neighbour_ask_anew(struct pool *pool, const union resolve_address *address, int interface);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One row an option. A new one needs its paragraph in pathd.conf(5); a test compares them. */
+/*
+ * The option table. A new option also needs a paragraph in pathd.conf(5); a test compares the two.
+ */
 #include "option.h"
 
 #include "base/array.h"
@@ -116,7 +118,7 @@ static const struct option_word ids_sources[] = {
 	{ NULL, 0 },
 };
 
-/* Only what several paths at once can use; the names are scsi_pr_type_name()'s. */
+/* Only the types that several paths can use concurrently. The names match scsi_pr_type_name(). */
 static const struct option_word reservation_types[] = {
 	{ "auto", SCSI_PR_TYPE_NONE },
 	{ "write-exclusive-registrants", SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS },

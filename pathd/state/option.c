@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Text to field, for each type of option, and what to say when it does not fit. */
+/* Parses option values by type, and describes the allowed values for help and error messages. */
 #include "option.h"
 
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include "pathd/iscsi-name.h"
 #include "pathd/reservation-key.h"
 
-/* Names that options had before: files that have them go on working. */
+/* Old option names, which are still accepted in configuration files. */
 static const struct former {
 	const char *section;
 	const char *before;
@@ -139,7 +139,7 @@ static bool parse_bool(const char *value, bool *out)
 	return true;
 }
 
-/* Digits only: no sign, no blank, no 0x. */
+/* Accepts digits only: no sign, space or 0x prefix. */
 static bool parse_number(const char *value, int base, uint32_t low, uint32_t high, uint32_t *out)
 {
 	const char *digits = base == 8 ? "01234567" : "0123456789";
@@ -207,7 +207,7 @@ static bool set_text(const struct option *option, char *field, const char *value
 		return false;
 	if (option->type == OPTION_PATH && value[0] != '/' && (value[0] || option->low > 0))
 		return false;
-	memset(field, 0, option->size); /* fields are compared whole */
+	memset(field, 0, option->size); /* a reload compares the whole field */
 	strcpy(field, value);
 	return true;
 }
@@ -221,7 +221,7 @@ static bool copy_part(const char *from, size_t length, char *to, size_t size)
 	return true;
 }
 
-/* [TRANSPORT:]VENDOR/PRODUCT; the first slash divides. */
+/* Parse [TRANSPORT:]VENDOR/PRODUCT. The product starts after the first slash. */
 static bool parse_pattern(const char *value, struct config_pattern *out)
 {
 	const char *slash = strchr(value, '/');
@@ -247,8 +247,8 @@ static bool parse_storage(const char *value, struct config_storage *out)
 }
 
 /*
- * Each line adds an element of @size bytes, @parsed; an empty one drops those before. The count
- * follows the array in its struct.
+ * Append @parsed (@size bytes) to a list option. An empty @value clears the list. The element count
+ * must be the struct member that follows the array.
  */
 static bool add_line(const struct option *option, void *field, const char *value, const void *parsed,
 		     size_t size, struct fault *fault)
@@ -281,7 +281,7 @@ static bool set_policy(const struct policy_ops **field, const char *value)
 	return true;
 }
 
-/* Empty takes back what an earlier file set. */
+/* An empty value clears the setting of an earlier file. */
 static bool set_cluster_id(uint64_t *field, const char *value)
 {
 	if (*value)

@@ -1,71 +1,73 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The table of configuration options and what its rows can do. Internal to state/. */
+/* The table of configuration options, and operations on its entries. Internal to state/. */
 #pragma once
 
 #include "config.h"
 
 enum option_type {
 	OPTION_BOOL,       /* bool */
-	OPTION_NUMBER,     /* uint32_t or uint16_t by size, range */
-	OPTION_OCTAL,      /* unsigned int, range */
-	OPTION_WORD,       /* enum, one of words */
-	OPTION_WORDS,      /* unsigned int: mask of 1 << value of some words */
+	OPTION_NUMBER,     /* uint32_t or uint16_t, depending on ->size; has a range */
+	OPTION_OCTAL,      /* unsigned int; has a range */
+	OPTION_WORD,       /* enum: one of ->words */
+	OPTION_WORDS,      /* unsigned int: mask of 1 << value for each listed keyword */
 	OPTION_TEXT,       /* char array */
 	OPTION_PATH,       /* char array: absolute path */
-	OPTION_GROUP,      /* char array: name of a group of this host */
-	OPTION_NODE_NAME,  /* char array: iSCSI name, folded */
+	OPTION_GROUP,      /* char array: name of a Unix group */
+	OPTION_NODE_NAME,  /* char array: normalized iSCSI name */
 	OPTION_POLICY,     /* const struct policy_ops * */
-	OPTION_EXCEPTION,  /* bool as bit `low` of an unsigned int */
+	OPTION_EXCEPTION,  /* yes or no, stored as bit mask ->low in an unsigned int */
 	OPTION_CLUSTER_ID, /* uint64_t, 0: not set */
 	OPTION_NODE_ID,    /* uint16_t, 0: not set */
 	OPTION_PATTERN,    /* struct config_pattern array: each line adds one */
-	OPTION_STORAGE,    /* struct config_storage array: each line adds one */
+	OPTION_STORAGE,    /* struct config_array array: each line adds one */
 };
 
 struct option_word {
-	const char *text; /* NULL ends the list */
+	const char *text; /* NULL terminates the list */
 	unsigned int value;
 };
 
-/** When and where an option counts; bits. */
+/** Flags that restrict when and where an option applies. */
 enum option_mark {
-	OPTION_FIXED = 1 << 0,       /* takes effect at start only */
-	OPTION_ENGINE_ONLY = 1 << 1, /* the kernel plane does not look at it */
-	OPTION_KERNEL_ONLY = 1 << 2, /* nor the engine plane at this */
+	OPTION_FIXED = 1 << 0,       /* takes effect only at startup */
+	OPTION_ENGINE_ONLY = 1 << 1, /* ignored by the kernel data plane */
+	OPTION_KERNEL_ONLY = 1 << 2, /* ignored by the engine data plane */
 };
 
-/** A row. The default is text, as an administrator would write it. */
+/** One option. Its default is given as text, in configuration file syntax. */
 struct option {
 	const char *section;
 	const char *key;
 	enum option_type type;
 	size_t offset; /* in struct config */
 	size_t size;
-	uint32_t low; /* range; TEXT, PATH, GROUP: 0 if it may be empty */
+	uint32_t low; /* minimum; for TEXT, PATH and GROUP: 0 if the value may be empty */
 	uint32_t high;
-	const char *unit; /* NULL: none */
-	const struct option_word *words; /* NUMBER: what may stand for a number, or NULL */
+	const char *unit; /* unit of measure; NULL: none */
+	/* keywords; for NUMBER: allowed instead of a number, or NULL */
+	const struct option_word *words;
 	const char *default_value;
 	const char *help;
-	unsigned int marks; /* of enum option_mark */
+	unsigned int marks; /* mask of enum config_option_flag */
 };
 
 extern const struct option option_table[];
 extern const size_t option_count;
 
 /**
- * option_set - parse @value into the field of @base.
- * @base: the struct config, or where one would begin so that the field falls into another struct
+ * option_set - parse @value and store it in the option's field.
+ * @base: address to which ->offset is added: a struct config, or an address chosen so that the
+ *   field lies in another struct
  *
  * Returns 0, or -EINVAL with "key=value: must be …" in @fault.
  */
 int option_set(const struct option *option, void *base, const char *value, struct fault *fault);
 
-/** option_values - "100 to 600000 milliseconds", "yes or no", … into @text. */
+/** option_values - describe the allowed values in @text: "yes or no", "1 to 1000 I/Os", … */
 void option_values(const struct option *option, char *text, size_t size);
 
-/** option_find - NULL if there is none. */
+/** option_find - look up an option by its current or an old name. NULL: not found. */
 const struct option *option_find(const char *section, const char *key);
 
-/** option_near - the key of @section most like @key, or NULL if none is near. */
+/** option_suggest - return the key in @section most similar to @key, or NULL if none is close. */
 const char *option_near(const char *section, const char *key);

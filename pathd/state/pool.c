@@ -21,26 +21,26 @@
 
 struct pool {
 	pthread_mutex_t lock;
-	pthread_cond_t work;  /* a job may be ready, or the pool ends */
-	pthread_cond_t quiet; /* a thread ended */
+	pthread_cond_t work;  /* a job may be runnable, or the pool is stopping */
+	pthread_cond_t quiet; /* a thread has exited */
 	struct list waiting[POOL_LANES];
-	struct list finished;  /* run, waiting for the loop */
+	struct list finished;  /* jobs whose done() is still to be called */
 	unsigned int running[POOL_LANES];
-	unsigned int shared_max; /* jobs of the ANY and FILES lanes that run at a time */
+	unsigned int shared_max; /* limit on concurrent ANY and FILES jobs */
 	bool ending;
-	unsigned int alive;    /* threads that have not ended */
-	unsigned int holders;  /* threads and the owner; the last one frees */
+	unsigned int alive;    /* threads that have not exited */
+	unsigned int holders;  /* the threads and the owner; the last one frees the pool */
 
-	/* Loop thread only. */
+	/* Main loop thread only. */
 	unsigned int pending;
-	unsigned int pending_store; /* of these, of the STORE lane */
+	unsigned int pending_store; /* the part of ->pending in the STORE queue */
 	sd_event_source *source;
-	int fd; /* eventfd: something is finished */
+	int fd; /* eventfd: signals finished jobs */
 	unsigned int thread_count;
 	pthread_t threads[THREADS_MAX];
 };
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static bool may_run(const struct pool *pool, enum pool_lane lane)
 {
 	const unsigned int shared =
@@ -52,7 +52,7 @@ static bool may_run(const struct pool *pool, enum pool_lane lane)
 	       (lane == POOL_LANE_STORE || shared < pool->shared_max);
 }
 
-/* The next job that may run now, or NULL. With the lock held. */
+/* Dequeue the next job that may run now, or return NULL. The caller holds the lock. */
 static struct pool_job *next_job(struct pool *pool)
 {
 	static const enum pool_lane order[] = { POOL_LANE_STORE, POOL_LANE_FILES, POOL_LANE_ANY };
@@ -69,7 +69,7 @@ static struct pool_job *next_job(struct pool *pool)
 	return NULL;
 }
 
-/* The lock is released by this. */
+/* Drop a reference and release the lock. */
 static void release(struct pool *pool)
 {
 	const bool last = --pool->holders == 0;
@@ -104,7 +104,7 @@ static void *work(void *argument)
 		job->run(job);
 		pthread_mutex_lock(&pool->lock);
 		pool->running[job->lane]--;
-		/* The next of the lane, or the end, may be for a thread that sleeps. */
+		/* A sleeping thread may be waiting for this serial queue, or for shutdown. */
 		if (job->lane != POOL_LANE_ANY)
 			pthread_cond_broadcast(&pool->work);
 		list_append(&pool->finished, &job->node);
@@ -116,7 +116,7 @@ static void *work(void *argument)
 	return NULL;
 }
 
-/* Returns false when nothing was finished. */
+/* Call done() for one finished job. Returns false if there was none. */
 static bool deliver(struct pool *pool)
 {
 	struct pool_job *job = NULL;
@@ -131,7 +131,7 @@ static bool deliver(struct pool *pool)
 		return false;
 	pool->pending--;
 	pool->pending_store -= job->lane == POOL_LANE_STORE;
-	job->done(job); /* may free the job, may submit others */
+	job->done(job); /* may free the job and submit others */
 	return true;
 }
 
@@ -219,7 +219,10 @@ int pool_new(struct sd_event *event, unsigned int threads, bool store, struct po
 	return 0;
 }
 
-/* From a done() inside pool_free(): there are no threads any more, but the disk comes first. */
+/*
+ * Handle a job that a done() callback submits during pool_free(). The threads are gone, but
+ * database changes must not be lost, so STORE jobs run synchronously.
+ */
 static void submit_late(struct pool *pool, struct pool_job *job)
 {
 	if (job->lane == POOL_LANE_STORE)
@@ -251,7 +254,7 @@ unsigned int pool_pending(const struct pool *pool)
 	return pool->pending;
 }
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static void await_store_lane(struct pool *pool)
 {
 	while (pool->running[POOL_LANE_STORE] || !list_empty(&pool->waiting[POOL_LANE_STORE]))
@@ -268,7 +271,7 @@ void pool_drain(struct pool *pool)
 	}
 }
 
-/* Wait until the STORE lane is empty, then at most @wait_ms for the rest. With the lock held. */
+/* Wait for all STORE jobs, then up to @wait_ms for the others. The caller holds the lock. */
 static void await_threads(struct pool *pool, uint32_t wait_ms)
 {
 	struct timespec until;
@@ -286,7 +289,7 @@ static void await_threads(struct pool *pool, uint32_t wait_ms)
 			return;
 }
 
-/* What has not begun, of a lane that nobody waits for. With the lock held. */
+/* Cancel the jobs of a queue that have not started. The caller holds the lock. */
 static void cancel_lane(struct pool *pool, enum pool_lane lane)
 {
 	while (!list_empty(&pool->waiting[lane])) {

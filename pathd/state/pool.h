@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The blocking pool: a few threads for what may take long (name resolution, files, the state database),
- * so that the loop never does. Jobs go in from the loop thread, completions come back on it.
+ * A thread pool for blocking work (name resolution, file I/O, the state database), so that the main
+ * loop never blocks. The main loop thread submits the jobs and runs their completions.
  */
 #pragma once
 
@@ -14,54 +14,58 @@ struct fault;
 struct pool;
 struct sd_event;
 
-/** In which order jobs run. */
+/** The work queues of the pool. A job's queue determines when it may run. */
 enum pool_lane {
-	POOL_LANE_ANY,   /* at once, beside others, where a thread is free */
-	POOL_LANE_FILES, /* of the administrator: the same, one at a time, in the order of submission */
-	POOL_LANE_STORE, /* one at a time, in the order of submission; all are run before the end */
+	POOL_LANE_ANY,   /* concurrently, as soon as a thread is free */
+	POOL_LANE_FILES, /* configuration and secret files: serial, in submission order */
+	POOL_LANE_STORE, /* state database: serial, in submission order; never cancelled */
 };
 
 /**
- * One piece of work. The caller embeds it, sets run, done and lane, and leaves it alone between
- * pool_submit() and done().
+ * One job. The caller embeds it and sets ->run, ->done and ->lane. The caller must not touch it
+ * between pool_submit() and done().
  */
 struct pool_job {
-	void (*run)(struct pool_job *job);  /* in a pool thread; may block */
-	void (*done)(struct pool_job *job); /* in the loop thread, exactly once */
+	void (*run)(struct pool_job *job);  /* called in a pool thread; may block */
+	void (*done)(struct pool_job *job); /* called in the main loop, exactly once */
 	enum pool_lane lane;
-	bool cancelled;   /* in done(): run() was not called, the pool is ending */
+	bool cancelled;   /* for done(): run() was skipped because the pool is shutting down */
 	struct list node; /* private */
 };
 
 /**
- * pool_new - start the threads.
- * @event: completions are delivered by this loop; borrowed
- * @threads: jobs of the ANY and FILES lanes that run at a time, 1 .. 15
- * @store: one thread more, so that jobs of the STORE lane never wait; else there are no such jobs
+ * pool_new - create a pool and start its threads.
+ * @event: the event loop that runs the completions; borrowed
+ * @threads: number of concurrent jobs from the ANY and FILES queues, 1 .. 15
+ * @store: add a thread, so that STORE jobs never wait for other queues; if false, STORE jobs are
+ *   not allowed
  *
- * Returns 0 and *out, or a negative errno in @fault.
+ * Returns 0 and sets *out, or a negative errno in @fault.
  */
 int pool_new(struct sd_event *event, unsigned int threads, bool store, struct pool **out,
 	     struct fault *fault);
 
-/** pool_submit - queue a job; never blocks, cannot fail. Loop thread only. */
+/** pool_submit - queue a job. Never blocks and cannot fail. Main loop thread only. */
 void pool_submit(struct pool *pool, struct pool_job *job);
 
-/** Jobs submitted and not yet done. */
+/** Return the number of submitted jobs whose done() has not been called yet. */
 unsigned int pool_pending(const struct pool *pool);
 
 /**
- * pool_drain - run all jobs of the STORE lane and call their done(), those included that these
- * submit. Before what they report to is freed. NULL is allowed. Blocks; loop thread, not from
- * inside a done().
+ * pool_drain - complete all STORE jobs, including those that their done() callbacks submit.
+ *
+ * Call it before freeing the objects that the callbacks use. @pool may be NULL. Blocks. Main loop
+ * thread only, and not from a done() callback.
  */
 void pool_drain(struct pool *pool);
 
 /**
- * pool_free - end the threads. All jobs of the STORE lane are run first; jobs of other lanes not
- * begun are cancelled; done() is called for all of these before it returns.
- * @wait_ms: a job of another lane that still runs after this is left behind: its thread is
- *	detached, its done() never called. So such a run() must only touch memory that stays.
- * NULL is allowed. Blocks.
+ * pool_free - stop the threads and free the pool.
+ * @wait_ms: how long to wait for running ANY and FILES jobs
+ *
+ * Runs all STORE jobs, cancels the other jobs that have not started, and calls done() for both
+ * kinds before it returns. A job that is still running after @wait_ms is abandoned: its thread is
+ * detached and its done() is never called. Its run() must therefore only use memory that is never
+ * freed elsewhere. @pool may be NULL. Blocks.
  */
 void pool_free(struct pool *pool, uint32_t wait_ms);

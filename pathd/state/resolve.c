@@ -15,7 +15,7 @@
 #include "pathd/iscsi-name.h"
 #include "pool.h"
 
-/* Owned by the pool's job, not by the caller: a thread may be stuck in it when the daemon ends. */
+/* Owned by the pool job, not the caller: its thread may still be blocked when the daemon exits. */
 struct resolve {
 	struct pool_job job;
 	char host[ISCSI_HOST_SIZE];
@@ -24,8 +24,8 @@ struct resolve {
 	struct fault fault;
 	union resolve_address addresses[RESOLVE_ADDRESSES_MAX];
 	size_t count;
-	resolve_done_fn done; /* NULL: nobody waits any more; the loop's */
-	atomic_bool abandoned; /* the same for the thread: it has others to ask for */
+	resolve_done_fn done; /* NULL: cancelled; main loop thread only */
+	atomic_bool abandoned; /* cancelled; lets the pool thread skip the lookup */
 	void *owner;
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Host names to socket addresses, in the blocking pool. Ask resolve_numeric() first: a numeric
- * address needs no thread and waits for no name server that another name is stuck on.
+ * Resolves host names to socket addresses in the blocking pool. Try resolve_numeric() first: a
+ * numeric address needs no thread, so it cannot be delayed by another lookup that hangs.
  */
 #pragma once
 
@@ -14,7 +14,7 @@ struct fault;
 struct pool;
 struct resolve;
 
-#define RESOLVE_ADDRESSES_MAX 16 /* our limit: more of one name are ignored */
+#define RESOLVE_ADDRESSES_MAX 16 /* our limit: further addresses of a name are ignored */
 
 union resolve_address {
 	struct sockaddr any;
@@ -22,31 +22,33 @@ union resolve_address {
 	struct sockaddr_in6 in6;
 };
 
-/** What a resolution gave; valid during the callback only. */
+/** Result of a lookup; valid only during the callback. */
 struct resolve_result {
-	int code; /* 0, or negative errno; -ENOENT: no such host; -EAGAIN: name server trouble */
+	int code; /* 0 or a negative errno; -ENOENT: no such host; -EAGAIN: name server failure */
 	const struct fault *fault;              /* valid when code < 0 */
-	const union resolve_address *addresses; /* in the order to try them; ports set */
+	const union resolve_address *addresses; /* in order of preference, with the port set */
 	size_t count;                           /* 1 .. RESOLVE_ADDRESSES_MAX when code == 0 */
 };
 
-/** In the loop thread, once, never from inside resolve_start(), unless cancelled. */
+/** Called once in the main loop, unless the lookup is cancelled. Never from resolve_start(). */
 typedef void (*resolve_done_fn)(void *owner, const struct resolve_result *result);
 
 /**
- * resolve_start - look @host up for TCP.
- * @host: name or address, IPv6 without brackets; copied
+ * resolve_start - start resolving @host to TCP addresses.
+ * @host: a name or an address, IPv6 without brackets; copied
  *
- * Returns a handle that stays valid until the callback, or NULL when memory is short.
+ * Returns a handle that is valid until the callback, or NULL if out of memory.
  */
 struct resolve *resolve_start(struct pool *pool, const char *host, uint16_t port,
 			      resolve_done_fn done, void *owner);
 
-/** resolve_cancel - the callback will not come; the handle is gone. NULL is allowed. */
+/** resolve_cancel - suppress the callback and invalidate the handle. NULL is allowed. */
 void resolve_cancel(struct resolve *resolve);
 
 /**
- * Host address without a name server: -EINVAL if @host is not numeric. Never blocks. The interface of a
- * link-local one (fe80::1%eth0) is left out: interface_bind() takes it.
+ * resolve_numeric - parse a numeric address. Returns -EINVAL if @host is not numeric.
+ *
+ * Never blocks. The zone of a link-local address (fe80::1%eth0) is ignored; pass that interface to
+ * interface_bind().
  */
 int resolve_numeric(const char *host, uint16_t port, union resolve_address *out);

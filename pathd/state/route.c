@@ -43,7 +43,7 @@ void route_add_host(struct route_message *message, unsigned short type,
 	add_attribute(message, type, host->bytes, host->length);
 }
 
-/* The answer is there when send() returns. */
+/* The kernel has already queued the reply when send() returns. */
 int route_talk(int fd, struct route_message *message)
 {
 	ssize_t got;
@@ -58,7 +58,7 @@ int route_talk(int fd, struct route_message *message)
 	return message->header.nlmsg_type == NLMSG_ERROR ? message->body.error.error : 0;
 }
 
-/* Returns the route's type, or RTN_UNSPEC: there is none. */
+/* Send RTM_GETROUTE. Returns the route type, or RTN_UNSPEC if there is no route. */
 static int ask(int fd, const struct route_host *to, unsigned int flags, int interface,
 	       struct route *out)
 {
@@ -98,7 +98,10 @@ bool route_find(int fd, const struct route_host *to, int interface, struct route
 	return ask(fd, to, 0, interface, out) != RTN_UNSPEC && out->interface != 0;
 }
 
-/* What is sent to it stays on the loopback interface; only the table says whose it is. */
+/*
+ * Traffic to a local address is routed through the loopback interface. Only the FIB entry
+ * (RTM_F_FIB_MATCH) names the interface that has the address.
+ */
 int route_owner(int fd, const struct route_host *address)
 {
 	struct route route;
@@ -120,7 +123,7 @@ int route_link(int fd, const char *name)
 	add_attribute(&message, IFLA_ALT_IFNAME, name, (unsigned short)(strlen(name) + 1));
 	if (send(fd, &message, message.header.nlmsg_len, 0) < 0)
 		return 0;
-	/* Of all that is told of it the beginning is enough. */
+	/* The reply may be truncated; only its ifinfomsg header is needed. */
 	got = recv(fd, &message, sizeof(message), MSG_DONTWAIT);
 	return got >= (ssize_t)NLMSG_LENGTH(sizeof(struct ifinfomsg)) &&
 			       message.header.nlmsg_type == RTM_NEWLINK ?

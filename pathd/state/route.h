@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Questions to rtnetlink: by which interface and hop the kernel reaches an address. A route is told at
- * once, whoever else changes interfaces meanwhile.
+ * rtnetlink queries for the interface and next hop through which the kernel reaches an address. A
+ * route lookup does not block, even while another process reconfigures interfaces.
  */
 #pragma once
 
@@ -17,7 +17,7 @@ struct route_host {
 	unsigned char bytes[16];
 };
 
-/** A question to rtnetlink, and after route_talk() its answer. */
+/** An rtnetlink request. route_transact() overwrites it with the reply. */
 struct route_message {
 	struct nlmsghdr header;
 	union {
@@ -31,28 +31,35 @@ struct route_message {
 
 struct route {
 	int interface;
-	struct route_host hop; /* the address itself where that is on the link */
+	struct route_host hop; /* the destination itself if it is on-link */
 };
 
 struct route_host route_host_of(const union resolve_address *address);
 
-/** route_open - a socket for the calls below, or -1 with errno. */
+/**
+ * route_open - open an rtnetlink socket for the calls below. Returns -1 and sets errno on error.
+ */
 int route_open(void);
 
 void route_add_host(struct route_message *message, unsigned short type,
 		    const struct route_host *host);
 
-/** route_talk - the answer, one message, comes in the question's place. 0 or a negative errno. */
+/** route_transact - send @message and overwrite it with the single reply. Returns 0 or -errno. */
 int route_talk(int fd, struct route_message *message);
 
-/** route_find - false: there is no way to @to. @interface: by this one; 0: by any */
+/**
+ * route_find - look up the route to @to. Returns false if there is none.
+ * @interface: consider only routes through this interface; 0: any
+ */
 bool route_find(int fd, const struct route_host *to, int interface, struct route *out);
 
 /**
- * route_link - the interface that has this name beside its own, which may be longer; 0: none. Waits for whoever
- * changes interfaces: nobody else knows these names.
+ * route_find_altname - return the index of the interface with alternative name @name, or 0.
+ *
+ * Alternative names may be longer than IF_NAMESIZE. Only RTM_GETLINK can resolve them, and it
+ * blocks while another process reconfigures interfaces.
  */
 int route_link(int fd, const char *name);
 
-/** route_owner - which interface of this machine has the address; 0: none. */
+/** route_owner - return the index of the local interface that has @address, or 0. */
 int route_owner(int fd, const struct route_host *address);

@@ -101,7 +101,7 @@ int secret_parse(const char *text, size_t length, unsigned int exceptions, struc
 	return result;
 }
 
-/* Returns how much there was, at most @size. */
+/* Read until end of file or @size bytes. Returns the byte count or a negative errno. */
 static ssize_t read_all(int fd, char *bytes, size_t size)
 {
 	size_t have = 0;
@@ -153,7 +153,7 @@ int secret_read_file(const char *path, unsigned int exceptions, struct secret *o
 	return 0;
 }
 
-/* ---- what a core dump leaves out ---- */
+/* ---- memory excluded from core dumps ---- */
 
 void *secret_memory_new(size_t size)
 {
@@ -172,7 +172,7 @@ void *secret_memory_new(size_t size)
 void secret_memory_free(void *memory, size_t size)
 {
 	if (memory)
-		munmap(memory, size); /* the kernel zeroes pages before anybody gets them */
+		munmap(memory, size); /* the kernel zeroes pages before it reuses them */
 }
 
 /* ---- the key ---- */
@@ -211,7 +211,7 @@ static int write_key(int fd, const struct secret_key *key)
 	return fsync(fd) < 0 ? -errno : 0;
 }
 
-/* Written under another name first: the key is whole or not there. */
+/* Write to a temporary file and rename it, so that a partial key file never exists. */
 static int make_key(int directory, const char *path, struct secret_key *key, struct fault *fault)
 {
 	static const char temporary[] = "secret.key.new";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Changes of the database, one function a kind. */
+/* Translates each kind of struct store_change into SQL statements. */
 #include <errno.h>
 #include <string.h>
 
@@ -39,7 +39,7 @@ static int remove_portal(sqlite3 *database, const struct store_portal *portal,
 				 &portal->address, fault);
 }
 
-/* Ids are not used again, not even after the login is removed. */
+/* Advance next_login_id, so that an ID is never reused, even after its login is removed. */
 static int count_login_id(sqlite3 *database, uint64_t id, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
@@ -65,7 +65,10 @@ static void put_isid_key(struct sql *sql, const struct store_isid *isid)
 	sql_put_number(sql, isid->slot);
 }
 
-/* Storing the same again is no error: an acknowledgement may have been lost with the daemon. */
+/*
+ * Storing the same ISID again is not an error: the daemon may have died before it saw the first
+ * completion.
+ */
 static int check_same_isid(sqlite3 *database, const struct store_isid *isid, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
@@ -165,7 +168,7 @@ static int remove_by_text(sqlite3 *database, const char *text, const char *key,
 	return sql_run(&sql, fault);
 }
 
-/* @text: with one parameter. */
+/* @text: a statement with the login ID as its only parameter. */
 static int change_login(sqlite3 *database, const char *text, uint64_t id, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };

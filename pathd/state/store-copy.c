@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An older copy beside the database: what commands have made is not to be had anywhere else. It is
- * renewed only from a database that can be read as a whole, so a damaged one does not spoil it.
+ * Maintains a backup of the state database, because state created by commands exists nowhere else.
+ * The backup is replaced only from a database that is completely readable, so corruption does not
+ * spread to it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +23,7 @@ struct names {
 	char folder[PATH_SIZE];
 	char database[PATH_SIZE + 24];
 	char copy[PATH_SIZE + 24];
-	char fresh[PATH_SIZE + 24]; /* being written; gets one of the names above when it is whole */
+	char fresh[PATH_SIZE + 24]; /* temporary; renamed to one of the above when complete */
 	char damaged[PATH_SIZE + 24];
 };
 
@@ -42,7 +43,9 @@ static int sync_path(const char *path, int flags)
 	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
 }
 
-/* On disk first, then under its name: whoever looks finds the old file or the new one. */
+/*
+ * Sync the temporary file before renaming it, so that @to is always either the old or the new file.
+ */
 static int put_in_place(const struct names *names, const char *to, struct fault *fault)
 {
 	int code = sync_path(names->fresh, 0);
@@ -56,13 +59,13 @@ static int put_in_place(const struct names *names, const char *to, struct fault 
 	return 0;
 }
 
-/* VACUUM reads every row, and fails where one cannot be read. */
+/* VACUUM INTO reads every row, and fails if one is unreadable. */
 static int write_fresh(sqlite3 *database, const struct names *names, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 	cleanup(closep) int fd = -1;
 
-	/* Made here and not by SQLite, for its rights. */
+	/* Create the file here rather than in SQLite, to control its permissions. */
 	unlink(names->fresh);
 	fd = open(names->fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
@@ -85,7 +88,7 @@ static int open_fresh(const struct names *names, sqlite3 **out, struct fault *fa
 	return 0;
 }
 
-/* A start must find no fault with it. */
+/* Check that the daemon could load the new backup at startup. */
 static int check_rows(const struct names *names, struct fault *fault)
 {
 	cleanup(close_database) sqlite3 *fresh = NULL;
@@ -106,7 +109,7 @@ int store_copy_write(sqlite3 *database, const char *state_dir, struct fault *fau
 	if (write_fresh(database, &names, fault) == 0 && check_rows(&names, fault) == 0 &&
 	    put_in_place(&names, names.copy, fault) == 0)
 		return 0;
-	/* On a full disk the next change needs the room more. */
+	/* If the disk is full, the next database change needs the space more. */
 	unlink(names.fresh);
 	return fault->code;
 }
@@ -119,7 +122,7 @@ bool store_has_copy(const char *state_dir)
 	return access(names.copy, F_OK) == 0;
 }
 
-/* A log is left by a daemon that did not end in order. */
+/* A leftover WAL file means that the daemon did not shut down cleanly. */
 bool store_copy_is_behind(const char *state_dir)
 {
 	char wal[PATH_SIZE + 32];
@@ -170,8 +173,8 @@ void store_copy_hint(const char *state_dir, char *text, size_t size)
 }
 
 /*
- * What other nodes did since the copy was made is not known: they may have fenced this one. So it counts
- * as fenced wherever it had a key, until somebody says otherwise.
+ * Other nodes may have fenced this node since the backup was made. So mark it as fenced on every
+ * LUN on which it had a key, until an administrator unfences it.
  */
 static int close_reservations(sqlite3 *database, struct fault *fault)
 {
@@ -206,7 +209,7 @@ int store_restore(const char *state_dir, struct fault *fault)
 	name_files(state_dir, &names);
 	if (restore(&names, fault) < 0)
 		return fault_prefix(fault, "%s", names.copy);
-	/* What the database had not taken in yet belongs to it, and would spoil the other one. */
+	/* Move the WAL together with the old database. It would corrupt the restored one. */
 	snprintf(wal, sizeof(wal), "%s-wal", names.database);
 	snprintf(damaged_wal, sizeof(damaged_wal), "%s-wal", names.damaged);
 	if ((rename(names.database, names.damaged) < 0 && errno != ENOENT) ||

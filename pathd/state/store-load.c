@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reading the whole database; a row that pathd would not have written is an error. */
+/* Loads the whole database. A row that pathd would not have written is an error. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,10 @@
 #include "store-records.h"
 #include "store-table.h"
 
-/* By its rowid, and by its first column, which mostly says whose it is; that may be garbage, too. */
+/*
+ * Report an invalid row by its rowid and its first column, which usually identifies the object.
+ * That column may be garbage too, so it is sanitized.
+ */
 static int damaged(const char *table, const struct sql *sql, struct fault *fault)
 {
 	const int last = sqlite3_column_count(sql->statement) - 1;
@@ -49,7 +52,7 @@ static int read_node(sqlite3 *database, struct store_node *node, struct fault *f
 	return sql.failed ? damaged("node", &sql, fault) : 0;
 }
 
-/* Where the records of a table go. */
+/* Destination array for the records of one table. */
 struct reading {
 	const struct store_table *table;
 	void **records;
@@ -65,7 +68,7 @@ static int forget(sqlite3 *database, const struct reading *reading, struct fault
 	return sql_execute(database, text, fault);
 }
 
-/* Room for one more, zeroed; NULL: out of memory. */
+/* Return a zeroed slot for the next record, growing the array. NULL: out of memory. */
 static void *next_record(const struct reading *reading, size_t *room)
 {
 	const size_t size = reading->table->record_size;

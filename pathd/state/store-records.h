@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The schema of the state database and its records. Internal to state/. */
+/* Schema, record and backup functions of the state database. Internal to state/. */
 #pragma once
 
 #include <sqlite3.h>
@@ -9,33 +9,41 @@
 struct fault;
 struct machine;
 
-/** struct store_keys as a blob: generation, count, then each key with its registrations. */
+/** Size of struct store_keys as a blob: generation, count, then each key and its registrations. */
 #define STORE_KEYS_BYTES (8 + 12 * STORE_KEYS_MAX)
 
-/** store_migrate - bring the schema to the present version; makes it in an empty database. */
+/** store_migrate - upgrade the schema to the current version, or create it in an empty database. */
 int store_migrate(sqlite3 *database, const struct machine *machine, struct fault *fault);
 
-/** store_change_record - one change, inside the caller's transaction. */
+/** store_change_record - apply one change inside the caller's transaction. */
 int store_change_record(sqlite3 *database, const struct store_change *change, struct fault *fault);
 
 /**
- * store_mend - what can be made anew of a damaged database is: indexes, and the list of what discovery
- * found. 0, or @fault as it was: something else is damaged, and nothing was changed.
- * @check: 0 when all is well
+ * store_repair - rebuild the indexes and empty the discovery cache of a corrupt database.
+ * @check: integrity check; returns 0 if the database is intact
+ *
+ * Returns 0 if that has repaired the database. Otherwise rolls back and returns the error that
+ * @fault already holds.
  */
 int store_mend(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
 	       struct fault *fault);
 
-/** store_copy_write - renew the older copy. Blocks. */
+/** store_backup_write - replace the backup, pathd.db.copy. Blocks. */
 int store_copy_write(sqlite3 *database, const char *state_dir, struct fault *fault);
 
 bool store_has_copy(const char *state_dir);
 
-/** store_copy_is_behind - is there a copy, and may the database have more? While it is not open. */
+/**
+ * store_backup_is_stale - return whether a backup exists and the database may be newer.
+ *
+ * Call it only while the database is closed.
+ */
 bool store_copy_is_behind(const char *state_dir);
 
-/** store_copy_outlived - is there a copy, but no database any more, or an empty file? */
+/**
+ * store_backup_is_orphaned - return whether a backup exists but the database is missing or empty.
+ */
 bool store_copy_outlived(const char *state_dir);
 
-/** store_read_records - everything into the zeroed @out. */
+/** store_read_records - read all tables into @out, which must be zeroed. */
 int store_read_records(sqlite3 *database, struct store_image *out, struct fault *fault);

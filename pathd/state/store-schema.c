@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How the database looks. A change of it is a new version: append a step, never edit one. */
+/*
+ * The database schema. A change requires a new version: append a step, and never edit an existing
+ * one.
+ */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -32,9 +35,7 @@
 	"	tag INTEGER, found_s INTEGER NOT NULL, "                                    \
 	"	PRIMARY KEY (portal_host, portal_port, target_name, host, port));"
 
-/*
- * Not in use, always 0: rr_min_io of maps, admin_failed of paths.
- */
+/* The columns maps.rr_min_io and paths.admin_failed are unused and always 0. */
 static const char version_1[] =
 	"CREATE TABLE node (id INTEGER PRIMARY KEY CHECK (id = 1), name TEXT NOT NULL, "
 	"	host_random INTEGER NOT NULL, target_secret BLOB, "
@@ -63,7 +64,7 @@ static const char version_1[] =
 	"CREATE TABLE chap_memory (target_name TEXT NOT NULL PRIMARY KEY, "
 	"	algorithm INTEGER NOT NULL);";
 
-/* Keys are 8 bytes, as on the wire: SQLite's integers have a sign. */
+/* Keys are 8-byte blobs in wire format, because SQLite integers are signed. */
 static const char version_2[] =
 	"CREATE TABLE reservations (wwid TEXT NOT NULL PRIMARY KEY, intent INTEGER NOT NULL, "
 	"	key BLOB NOT NULL, old_key BLOB NOT NULL, type INTEGER NOT NULL, "
@@ -76,7 +77,7 @@ static const char version_3[] =
 	"CREATE TABLE map_targets (wwid TEXT NOT NULL REFERENCES maps ON DELETE CASCADE, "
 	"	target_name TEXT NOT NULL, auth INTEGER NOT NULL, PRIMARY KEY (wwid, target_name));";
 
-/* Nexuses that may have writes, by the key of their ISIDs. */
+/* Nexuses that may have writes in flight, with the same key as the isids table. */
 static const char version_4[] =
 	"CREATE TABLE open_nexuses (initiator_name TEXT NOT NULL, target_name TEXT NOT NULL, "
 	"	slot INTEGER NOT NULL, PRIMARY KEY (initiator_name, target_name, slot));";
@@ -94,18 +95,18 @@ static const char version_6[] =
 	"	ending INTEGER NOT NULL, result TEXT NOT NULL, keys_before BLOB NOT NULL, keys_after BLOB NOT NULL, "
 	"	PRIMARY KEY (wwid, victim));";
 
-/* On which machine the folder was made; "": not known. */
+/* The host that created the state directory: ->id of struct machine. "": unknown. */
 static const char version_7[] = "ALTER TABLE node ADD COLUMN machine TEXT NOT NULL DEFAULT '';";
 
-/* The same; see struct machine. */
+/* ->host of struct machine. */
 static const char version_8[] = "ALTER TABLE node ADD COLUMN host TEXT NOT NULL DEFAULT '';";
 
-/* By which a login leaves. */
+/* The outgoing interface of a login. */
 static const char version_9[] = "ALTER TABLE logins ADD COLUMN interface TEXT NOT NULL DEFAULT '';";
 
 static const char version_10[] = "ALTER TABLE logins ADD COLUMN awaited INTEGER NOT NULL DEFAULT 1;";
 
-/* Logins that are made again only in one boot of the node. */
+/* The boot ID, for logins that are valid during one boot only. */
 static const char version_11[] = "ALTER TABLE logins ADD COLUMN boot TEXT NOT NULL DEFAULT '';";
 
 static const char version_12[] = "ALTER TABLE logins RENAME COLUMN informational TO former;";
@@ -119,10 +120,10 @@ static const char version_13[] =
 
 static const char version_14[] = FROM_COLUMNS("portals") FROM_COLUMNS("targets") FROM_COLUMNS("logins");
 
-/* An initiator name that does not follow the node's. */
+/* A fixed initiator name, which does not change with the node's name. */
 static const char version_15[] = "ALTER TABLE logins ADD COLUMN own_name TEXT NOT NULL DEFAULT '';";
 
-/* versions[n] leads from version n to n + 1. */
+/* versions[n] upgrades the schema from version n to n + 1. */
 static const char *const versions[] = {
 	version_1,
 	version_2,
@@ -187,15 +188,15 @@ int store_mend(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *
 }
 
 /*
- * Columns that are newer than the tables, and tables that an older pathd can do without. It does not see
- * them, so this is no version of its own.
+ * Columns and tables that were added later and that an older pathd can ignore. They do not need a
+ * new schema version.
  */
 static const char target_portals[] =
 	"CREATE TABLE IF NOT EXISTS target_portals ("
 	"	target_name TEXT NOT NULL REFERENCES targets ON DELETE CASCADE, host TEXT NOT NULL, "
 	"	port INTEGER NOT NULL, tag INTEGER, PRIMARY KEY (target_name, host, port));";
 
-/* Without it all units are taken. */
+/* Explicitly attached and detached LUNs. Without this table, all LUNs are used. */
 static const char units[] =
 	"CREATE TABLE IF NOT EXISTS units (target_name TEXT NOT NULL, lun INTEGER NOT NULL, "
 	"	wwid TEXT NOT NULL, wanted INTEGER NOT NULL, PRIMARY KEY (target_name, lun));";
@@ -213,7 +214,10 @@ static const char bindings[] =
 	"CREATE TABLE IF NOT EXISTS bindings ("
 	"	wwid TEXT NOT NULL PRIMARY KEY REFERENCES maps ON DELETE CASCADE);";
 
-/* What they told is among the discovered, where a row without its portal is passed over. */
+/*
+ * Their discovery results go into the discovered table, whose rows are ignored if their portal is
+ * unknown.
+ */
 static const char isns_servers[] =
 	"CREATE TABLE IF NOT EXISTS isns_servers (host TEXT NOT NULL, port INTEGER NOT NULL, "
 	"	file TEXT NOT NULL, PRIMARY KEY (host, port));";
@@ -277,7 +281,10 @@ static int refuse_version(int64_t version, struct fault *fault)
 			 (long long)version, ARRAY_SIZE(versions));
 }
 
-/* A daemon that runs has the database for itself; but its header can be read: SQLite's file format, 1.3. */
+/*
+ * A running daemon has locked the database exclusively, so read the version from the file header.
+ * Source: SQLite Database File Format, 1.3.
+ */
 int store_check_version(const char *state_dir, struct fault *fault)
 {
 	uint8_t header[100];

@@ -7,7 +7,9 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-/* Bits of "specified" that no login option has: user, secret and how they are used. */
+/*
+ * Bits of the "specified" column that no login option uses: user, secret and authentication type.
+ */
 #define AUTH_GIVEN 0xe0
 #define ONE_WAY_GIVEN 0x80000000
 
@@ -116,7 +118,7 @@ void sql_put_bytes(struct sql *sql, const void *bytes, size_t length)
 					 SQLITE_TRANSIENT) != SQLITE_OK;
 }
 
-/* One blob: nonce, tag, bytes. None is NULL. */
+/* A secret is stored as one blob (nonce, tag, ciphertext), or as NULL if there is none. */
 void sql_put_secret(struct sql *sql, const struct secret_sealed *secret)
 {
 	uint8_t blob[sizeof(secret->nonce) + sizeof(secret->tag) + SECRET_MAX];

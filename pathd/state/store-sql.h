@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Small steps of SQLite with the project's errors. Internal to state/. */
+/* Thin SQLite wrappers that report errors through struct fault. Internal to state/. */
 #pragma once
 
 #include <sqlite3.h>
@@ -11,20 +11,21 @@
 
 struct fault;
 
-/** sql_fault - the connection's last error as a negative errno and a sentence. */
+/** sql_fault - store the connection's last error in @fault and return it as a negative errno. */
 int sql_fault(sqlite3 *database, struct fault *fault);
 
-/** sql_execute - statements without parameters or results. */
+/** sql_execute - run statements that have no parameters and no results. */
 int sql_execute(sqlite3 *database, const char *sql, struct fault *fault);
 
-/** sql_number - the one integer that @sql gives. */
+/** sql_number - run a query that returns one integer. */
 int sql_number(sqlite3 *database, const char *sql, int64_t *out, struct fault *fault);
 
-/** A statement being filled, or a row being read, from left to right. Starts zeroed. */
+/** A statement whose parameters are bound, or columns read, from left to right. Starts zeroed. */
 struct sql {
 	sqlite3_stmt *statement;
-	int index;   /* of the parameter or column last used, parameters from 1 */
-	bool failed; /* binding: out of memory; reading: a value pathd would not have written */
+	int index;   /* number of parameters bound or columns read so far */
+	/* binding: out of memory; reading: a value that pathd would not have written */
+	bool failed;
 };
 
 int sql_prepare(sqlite3 *database, const char *text, struct sql *out, struct fault *fault);
@@ -33,26 +34,29 @@ int sql_prepare(sqlite3 *database, const char *text, struct sql *out, struct fau
 void sql_end(struct sql *sql);
 
 void sql_put_number(struct sql *sql, int64_t value);
-void sql_put_text(struct sql *sql, const char *text); /* must live until sql_run() */
+void sql_put_text(struct sql *sql, const char *text); /* must stay valid until sql_run() */
 void sql_put_bytes(struct sql *sql, const void *bytes, size_t length); /* copied */
 void sql_put_secret(struct sql *sql, const struct secret_sealed *secret);
 void sql_put_address(struct sql *sql, const struct iscsi_address *address); /* host, port */
 void sql_put_tag(struct sql *sql, const struct iscsi_address *address);     /* tag or NULL */
 void sql_put_options(struct sql *sql, const struct store_options *options);
 
-/** sql_run - carry out; 0 or as sql_fault(). */
+/** sql_run - execute the statement. Returns 0 or a negative errno, like sql_fault(). */
 int sql_run(struct sql *sql, struct fault *fault);
 
-/* Columns of the present row. Out of range, too long, wrong type: sets ->failed. */
+/*
+ * These read the next column of the current row. They set ->failed if the value is out of range,
+ * too long or of the wrong type.
+ */
 uint64_t sql_get_number(struct sql *sql, uint64_t highest);
 void sql_get_text(struct sql *sql, char *out, size_t size);
-void sql_get_bytes(struct sql *sql, void *out, size_t length); /* exactly so many */
+void sql_get_bytes(struct sql *sql, void *out, size_t length); /* exactly @length bytes */
 void sql_get_secret(struct sql *sql, struct secret_sealed *out);
 void sql_get_address(struct sql *sql, struct iscsi_address *out);
 void sql_get_tag(struct sql *sql, struct iscsi_address *out);
 void sql_get_options(struct sql *sql, struct store_options *out);
 
-/** The columns of store_options, as sql_put_options() and sql_get_options() have them. */
+/** The columns of struct store_options, in the order of sql_put_options() and sql_get_options(). */
 #define SQL_OPTION_COLUMN(name, number, option, member, column, ...) column ", "
 #define SQL_OPTION_PARAMETER(...) "?, "
 #define SQL_OPTIONS                                                                  \
@@ -61,7 +65,7 @@ void sql_get_options(struct sql *sql, struct store_options *out);
 #define SQL_OPTIONS_PARAMETERS \
 	"?, ?, ?, " LOGIN_OPTION_ROWS(SQL_OPTION_PARAMETER) "?, ?, ?, ?, ?"
 
-/** What ON CONFLICT does with them. */
+/** Assignments to those columns, for ON CONFLICT DO UPDATE SET. */
 #define SQL_OPTION_CHANGE(name, number, option, member, column, ...) column " = excluded." column ", "
 #define SQL_OPTIONS_CHANGES                                                              \
 	"specified = excluded.specified, from_portal = excluded.from_portal, "           \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One row for each column of the database. A new one needs its step in store-schema.c, too. */
+/* Column descriptions of all tables. A new column also needs an upgrade step in store-schema.c. */
 #include "store-table.h"
 
 #include <assert.h>
@@ -22,7 +22,8 @@
 #define KEY_TEXT(name, record, member) { name, STORE_TEXT, AT(record, member), 0, true }
 #define UNUSED(name) { name, STORE_UNUSED, 0, 0, 0, false }
 #define OPTIONS(record) { SQL_OPTIONS, STORE_OPTIONS, AT(record, options), 0, false }
-#define END { 0 } /* said of each table: so the compiler refuses one that leaves no room for it */
+/* explicit in each table, so that the compiler rejects a column list with no space for it */
+#define END { 0 }
 
 const struct store_table store_portals = {
 	"portals", sizeof(struct store_portal), STORE_UPDATE, false,

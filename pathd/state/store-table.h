@@ -1,35 +1,37 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which member of a record each column of its table has. Internal to state/. */
+/*
+ * Maps the columns of each database table to the members of its record struct. Internal to state/.
+ */
 #pragma once
 
 #include "store-sql.h"
 
 enum store_column_type {
-	STORE_NUMBER, /* of 1, 2, 4 or 8 bytes: 0 .. highest */
+	STORE_NUMBER, /* integer of 1, 2, 4 or 8 bytes: 0 .. ->highest */
 	STORE_TEXT,
-	STORE_BYTES,   /* exactly so many */
-	STORE_KEY,     /* uint64_t as 8 bytes: SQLite's integers have a sign */
+	STORE_BYTES,   /* blob of exactly ->size bytes */
+	STORE_KEY,     /* uint64_t as an 8-byte blob, because SQLite integers are signed */
 	STORE_KEYS,    /* struct store_keys */
 	STORE_SECRET,  /* struct secret_sealed, or NULL */
-	STORE_TAG,     /* of a struct iscsi_address, or NULL */
+	STORE_TAG,     /* portal group tag of a struct iscsi_address, or NULL */
 	STORE_OPTIONS, /* struct store_options: several columns */
-	STORE_UNUSED,  /* always 0, and in no record */
+	STORE_UNUSED,  /* always 0; has no member in the record */
 };
 
 struct store_column {
-	const char *name; /* NULL ends a table's */
+	const char *name; /* NULL terminates the column list */
 	enum store_column_type type;
 	size_t offset; /* in the record */
 	size_t size;
 	uint64_t highest;
-	bool key; /* one of those that tell which record it is */
+	bool key; /* part of the primary key */
 };
 
-/** What becomes of a record that is there already. */
+/** What an insert does if a record with the same key exists. */
 enum store_conflict {
-	STORE_UPDATE,  /* it gets the new values and keeps its place */
-	STORE_REPLACE, /* it is the newest then */
-	STORE_LEAVE,   /* it stays as it is */
+	STORE_UPDATE,  /* update it in place, keeping its position */
+	STORE_REPLACE, /* replace it, so that it becomes the newest record */
+	STORE_LEAVE,   /* keep the existing record */
 };
 
 #define STORE_COLUMNS_MAX 16
@@ -38,12 +40,12 @@ struct store_table {
 	const char *name;
 	size_t record_size;
 	enum store_conflict conflict;
-	bool cache; /* learnt anew where a row is damaged */
+	bool cache; /* if a row is invalid, empty the table instead of failing */
 	struct store_column columns[STORE_COLUMNS_MAX + 1];
 };
 
 extern const struct store_table store_portals;
-extern const struct store_table store_isns_servers; /* also struct store_portal */
+extern const struct store_table store_isns_servers; /* also uses struct store_portal */
 extern const struct store_table store_ipsecs;
 extern const struct store_table store_targets;
 extern const struct store_table store_target_portals;
@@ -67,9 +69,13 @@ extern const struct store_table store_fences;
 int store_table_put(sqlite3 *database, const struct store_table *table, const void *record,
 		    struct fault *fault);
 
-/** store_table_select - prepare reading all records in the order of their creation; then comes the rowid. */
+/**
+ * store_table_select - prepare a query for all records in creation order.
+ *
+ * The last result column is the rowid.
+ */
 int store_table_select(sqlite3 *database, const struct store_table *table, struct sql *out,
 		       struct fault *fault);
 
-/** store_table_get - the present row into a zeroed record; sets ->failed when pathd did not write it. */
+/** store_table_get - read the current row into a zeroed record. Sets ->failed if it is invalid. */
 void store_table_get(struct sql *sql, const struct store_table *table, void *record);

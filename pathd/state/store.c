@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The state database: opening it, and transactions now or in the pool. */
+/* Opens the state database and runs transactions, either synchronously or in the pool. */
 #include "store.h"
 
 #include <assert.h>
@@ -19,10 +19,10 @@
 #include "store-records.h"
 #include "store-sql.h"
 
-#define BUSY_WAIT_MS 2000 /* a daemon that is just ending still holds the database */
+#define BUSY_WAIT_MS 2000 /* a daemon that is just exiting may still hold the lock */
 #define PATH_SIZE 512
 
-/** Changes that came together and are acknowledged together. */
+/** The changes of one store_submit() call. They succeed or fail together. */
 struct submission {
 	struct list node;
 	store_done_fn done;
@@ -38,21 +38,21 @@ struct store {
 	char state_dir[PATH_SIZE];
 	uint64_t next_login_id;
 	bool was_copied;
-	bool on_trial; /* it began with more than its copy has, and has not lasted until the next one */
+	bool on_trial; /* was newer than the backup at startup, and has not been backed up since */
 
-	/* Loop thread only, but for the batch, which the pool has while the job is under way. */
+	/* Main loop thread only, except that the pool owns ->batch while the job runs. */
 	struct pool *pool;
 	struct pool_job copy_job;
 	bool copy_under_way;
 	struct pool_job job;
 	bool job_under_way;
-	struct list waiting; /* for the job after this one */
-	struct list batch;   /* one write to disk */
+	struct list waiting; /* submissions for the next job */
+	struct list batch;   /* submissions that the current job commits together */
 };
 
 /* ---- opening ---- */
 
-/* Made here and not by SQLite, so that nobody else can read it for a moment. */
+/* Create the file here rather than in SQLite, so that it is never readable by other users. */
 static int make_file(const char *state_dir, const char *path, struct fault *fault)
 {
 	cleanup(closep) int directory = -1;
@@ -107,7 +107,9 @@ static int read_machine(sqlite3 *database, struct machine *out, struct fault *fa
 	return 0;
 }
 
-/* Its ISIDs, and its sessions that may have writes, are the other machine's. */
+/*
+ * In a copied database, the ISIDs and the nexuses with in-flight writes belong to the other host.
+ */
 static int forget_sessions(sqlite3 *database, const struct machine *here, struct fault *fault)
 {
 	uint32_t host_random;
@@ -123,8 +125,10 @@ static int forget_sessions(sqlite3 *database, const struct machine *here, struct
 }
 
 /*
- * So are its keys, and not every unit says whose a key is. That machine may run still: this one is its twin until
- * it has another node id, or is told that it has replaced it. What was not taken back at a leave is not ours either.
+ * The reservation keys in a copied database also belong to the other host, and not every LUN
+ * reports who registered a key. That host may still be running. So this host is treated as having a
+ * duplicate node ID until it gets a different ID or the administrator confirms that it replaces the
+ * other host. Keys that remained registered after `pathctl pr leave` are not ours either.
  */
 static int disown_keys(sqlite3 *database, struct fault *fault)
 {
@@ -169,7 +173,7 @@ static int check_machine(struct store *store, const struct machine *here, struct
 	if (read_machine(store->database, &before, fault) < 0)
 		return fault->code;
 	store->was_copied = machine_differs(&before, here);
-	/* What only root may read stays known. */
+	/* Keep stored identifiers that cannot be read now; some are readable only by root. */
 	if (!store->was_copied && !now.id[0])
 		memcpy(now.id, before.id, sizeof(now.id));
 	if (!store->was_copied && !now.host[0])
@@ -177,7 +181,10 @@ static int check_machine(struct store *store, const struct machine *here, struct
 	if (memcmp(&before, &now, sizeof(before)) == 0)
 		return 0;
 	code = change_machine(store->database, &now, store->was_copied, fault);
-	/* A full disk keeps only those away who would take another host's sessions for their own. */
+	/*
+	 * A write error, such as a full disk, is fatal only for a copied database: this host would
+	 * otherwise use the other host's sessions.
+	 */
 	return store->was_copied ? code : 0;
 }
 
@@ -195,7 +202,9 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 
 	sqlite3_extended_result_codes(database, 1);
 	sqlite3_busy_timeout(database, BUSY_WAIT_MS);
-	/* Exclusive: two daemons on one database would each believe their own memory of it. */
+	/*
+	 * Lock exclusively: two daemons on one database would each rely on a stale in-memory copy.
+	 */
 	if (sql_execute(database,
 			"PRAGMA trusted_schema = OFF; PRAGMA locking_mode = EXCLUSIVE; "
 			"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; "
@@ -203,7 +212,7 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 			fault) < 0 ||
 	    check_or_mend(database, fault) < 0 || store_migrate(database, machine, fault) < 0 ||
 	    check_machine(store, machine, fault) < 0 ||
-	    /* For store_check_version() of another pathd. */
+	    /* Update the file header for store_check_version() in another pathd. */
 	    sql_execute(database, "PRAGMA wal_checkpoint", fault) < 0 ||
 	    sql_number(database, "SELECT next_login_id FROM node", &next_login_id, fault) < 0)
 		return fault->code;
@@ -224,7 +233,7 @@ static int open_database(const char *state_dir, const struct machine *machine, s
 	if (snprintf(path, sizeof(path), "%s/pathd.db", state_dir) >= (int)sizeof(path))
 		return fault_set(fault, -ENAMETOOLONG, "%s: is too long", state_dir);
 	snprintf(store->state_dir, sizeof(store->state_dir), "%s", state_dir);
-	/* A new one would let a fenced node in again, and soon take the copy's place. */
+	/* A new, empty database would readmit a fenced node and soon overwrite the backup. */
 	if (store_copy_outlived(state_dir))
 		return fault_set(fault, -EUCLEAN,
 				 "%s: is gone or empty, but its copy is there; who wants to begin anew "
@@ -329,7 +338,7 @@ int store_apply(struct store *store, const struct store_change *changes, size_t 
 	return commit(database, fault);
 }
 
-/* One submission of a batch; when it fails, the others stand. */
+/* Apply one submission of a batch. A savepoint keeps its failure from affecting the others. */
 static void change_submission(sqlite3 *database, struct submission *submission)
 {
 	struct fault *fault = &submission->fault;
@@ -355,7 +364,7 @@ static void fail_batch(struct store *store, const struct fault *fault)
 	}
 }
 
-/* In the pool. */
+/* Runs in a pool thread. */
 static void run_batch(struct pool_job *job)
 {
 	struct store *store = container_of(job, struct store, job);
@@ -368,7 +377,9 @@ static void run_batch(struct pool_job *job)
 	}
 	list_for_each(submission, &store->batch, node)
 		change_submission(store->database, submission);
-	/* A full disk or an I/O error ends the whole transaction by itself. */
+	/*
+	 * After a full disk or an I/O error, SQLite has already rolled back the whole transaction.
+	 */
 	if (sqlite3_get_autocommit(store->database)) {
 		fault_because(&fault, CAUSE_STORE_FAILED, -EIO,
 			      "state database: the disk is full or failed");
@@ -415,7 +426,7 @@ static void run_copy(struct pool_job *job)
 	struct store *store = container_of(job, struct store, copy_job);
 	struct fault fault = { 0 };
 
-	/* The copy of before stays; that the disk is full, or broken, the next change tells. */
+	/* On failure the previous backup remains. The next change reports a full or failed disk. */
 	store_copy_write(store->database, store->state_dir, &fault);
 }
 
@@ -441,7 +452,10 @@ void store_keep_last_copy(struct store *store)
 	if (store->on_trial ||
 	    (sqlite3_total_changes(store->database) == 0 && store_has_copy(store->state_dir)))
 		return;
-	/* Closing would do that, and leave a database that is newer than its copy. */
+	/*
+	 * Checkpoint first. Closing would otherwise do it and make the database newer than its
+	 * backup.
+	 */
 	if (sql_execute(store->database, "PRAGMA wal_checkpoint(TRUNCATE)", &fault) == 0)
 		store_copy_write(store->database, store->state_dir, &fault);
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What commands create and must not be lost: STATE_DIR/pathd.db (SQLite, 0600, WAL,
- * synchronous=FULL). Read whole at start; changed by transactions that are on disk when they are
- * acknowledged. A change is submitted before the action it describes.
+ * The state database, STATE_DIR/pathd.db (SQLite, mode 0600, WAL, synchronous=FULL). It holds the
+ * objects and settings that commands create. It is read completely at startup. A transaction is on
+ * disk when its completion is reported, and a change is submitted before the action that it
+ * describes.
  *
- * Threads: open, load, apply and close block and belong to set-up and tear-down (or tests);
- * store_submit() belongs to the loop thread and never blocks.
+ * Threads: the open, load, apply and close functions block and are for startup, shutdown and tests.
+ * store_submit() is for the main loop thread and never blocks.
  */
 #pragma once
 
@@ -25,69 +26,74 @@ struct machine;
 struct pool;
 struct store;
 
-#define STORE_WWID_SIZE 224 /* map identity text and the NUL */
+#define STORE_WWID_SIZE 224 /* WWID string including the NUL */
 #define STORE_POLICY_SIZE 32
 #define STORE_FILE_SIZE 64
 #define STORE_PATHS_MAX POLICY_PATHS_MAX
-#define STORE_KEYS_MAX 32 /* our limit: of more nodes than that, the first ones by key */
+#define STORE_KEYS_MAX 32 /* our limit: with more nodes, only the first ones by key are stored */
 
 /* ---- records: plain values, no pointers ---- */
 
-/** How a login authenticates. Microsoft's AuthType. */
+/** How a login authenticates. Corresponds to Microsoft's AuthType. */
 enum store_auth {
 	STORE_AUTH_NONE = 0,
 	STORE_AUTH_CHAP = 1,
 	STORE_AUTH_MUTUAL = 2,
 };
 
-/** Name and secrets, always used together (never a user of one source with a secret of another). */
+/** CHAP names and secrets. They always come from the same source and are never mixed. */
 struct store_credentials {
 	enum store_auth auth;
 	char user[ISCSI_CHAP_USER_MAX + 1];        /* "": the initiator name */
-	struct secret_sealed secret;               /* we prove ourselves */
-	char target_user[ISCSI_CHAP_USER_MAX + 1]; /* mutual; "": any name of the target */
-	struct secret_sealed target_secret;        /* mutual: the target proves itself; none: the
-						      node's (struct store_node) */
-	bool one_way; /* CHAP: a command has said so; a new secret alone does not make it mutual */
+	struct secret_sealed secret;               /* authenticates the initiator */
+	char target_user[ISCSI_CHAP_USER_MAX + 1]; /* mutual CHAP; "": accept any name */
+	/* Mutual CHAP: authenticates the target. If empty, the one in struct store_node is used. */
+	struct secret_sealed target_secret;
+	/* one-way CHAP was requested explicitly, so a new secret alone does not make it mutual */
+	bool one_way;
 };
 
-#define STORE_FROM_AUTH 0x20 /* beside the bits of options, which never have this one */
+#define STORE_FROM_AUTH 0x20 /* extends the mask of login options, which never uses this bit */
 
-/** Options of a portal, a target or a login. Zeroed: nothing said. */
+/** Options of a portal, a target or a login. All zeroes: nothing specified. */
 struct store_options {
 	struct login_values values;
-	bool has_auth; /* else authentication comes from the next source */
+	bool has_auth; /* if false, the credentials come from the next source of options */
 	struct store_credentials credentials;
-	/* Of a login: what did not come with it, but from the portal that found its target, */
-	uint32_t from_portal; /* as the bits of ->values.given, and STORE_FROM_AUTH; */
-	uint32_t from_target; /* or from the target's entry by hand */
-	char own_name[ISCSI_NAME_SIZE]; /* of a login: its initiator name for good; "": the node's */
+	/*
+	 * For a login: masks of the options that it inherited. They use the bits of ->values.given,
+	 * plus STORE_FROM_AUTH.
+	 */
+	uint32_t from_portal; /* inherited from the portal that discovered the target */
+	uint32_t from_target; /* inherited from the manually added target */
+	char own_name[ISCSI_NAME_SIZE]; /* for a login: fixed initiator name; "": use the node's */
 };
 
 /** A SendTargets portal, or an iSNS server, which has no options. Key: host and port. */
 struct store_portal {
 	struct iscsi_address address; /* no tag */
-	char file[STORE_FILE_SIZE];   /* that says it; "": a command did */
-	struct store_options options; /* for discovery, and source B for targets found through it */
+	char file[STORE_FILE_SIZE];   /* declaring file; "": created by a command */
+	/* for discovery, and inherited by logins to the targets that it discovers */
+	struct store_options options;
 };
 
-/** A portal that is only spoken to through IPsec. Key: host and port. */
+/** A portal that may only be reached through IPsec. Key: host and port. */
 struct store_ipsec {
 	struct iscsi_address address; /* numeric, no tag */
-	struct secret_sealed key;     /* none: others see to the keys */
+	struct secret_sealed key;     /* empty: the keys are managed outside pathd */
 };
 
-/** A target added by hand. Key: name. */
+/** A manually added target. Key: name. */
 struct store_target {
 	char name[ISCSI_NAME_SIZE];
 	char alias[ISCSI_ALIAS_SIZE];
-	bool hidden; /* only a source of options (C); not listed, not a place to log in to */
+	bool hidden; /* only supplies options; not listed and not used as a login address */
 	bool has_address;
 	struct iscsi_address address; /* valid if has_address; tag: its portal group */
-	struct store_options options; /* source C */
+	struct store_options options; /* inherited by logins to this target */
 };
 
-/** A portal of such a target beside that one. Key: target name, host and port. */
+/** An additional portal of a manually added target. Key: target name, host and port. */
 struct store_target_portal {
 	char target_name[ISCSI_NAME_SIZE];
 	struct iscsi_address address; /* tag: its portal group */
@@ -95,28 +101,33 @@ struct store_target_portal {
 
 /** A target portal that discovery found. Key: portal, target name, address host and port. */
 struct store_discovered {
-	struct iscsi_address portal;  /* that answered; no tag */
+	struct iscsi_address portal;  /* the discovery portal; no tag */
 	char target_name[ISCSI_NAME_SIZE];
 	struct iscsi_address address; /* of the target, with its tag */
-	uint64_t found_s;             /* seconds since 1970 */
+	uint64_t found_s;             /* seconds since the Unix epoch */
 };
 
-/** A login to be made again at a start: everything needed, as it was when it was made. */
+/** A persistent login. Holds everything needed to repeat the login at startup. */
 struct store_login {
-	uint64_t id; /* unique, never used again; from store_next_login_id() */
+	uint64_t id; /* unique and never reused; from store_next_login_id() */
 	char initiator_name[ISCSI_NAME_SIZE];
 	char target_name[ISCSI_NAME_SIZE];
 	struct iscsi_address address; /* tag: its portal group, if known */
-	uint16_t slot;                /* which of the sessions to this target: gives the ISID */
-	char from[PLANE_FROM_SIZE];   /* the interface to leave by, as it was said; "": any */
-	bool awaited; /* somebody has been there, or it was named: it is missed while it is away */
-	char file[STORE_FILE_SIZE];   /* that says it; "": a command did */
-	struct store_options options; /* merged: nothing of portals or targets is needed any more */
-	char boot[DSM_RESERVATION_BOOT_SIZE]; /* only in this boot of the node; "": at each start */
-	bool former; /* not to be made: credentials of before, for the login with this slot */
+	uint16_t slot;                /* index among the target's sessions; selects the ISID */
+	char from[PLANE_FROM_SIZE];   /* outgoing interface as specified; "": any */
+	/*
+	 * the portal has responded before or was given explicitly, so report the session as missing
+	 * while it is down
+	 */
+	bool awaited;
+	char file[STORE_FILE_SIZE];   /* declaring file; "": created by a command */
+	struct store_options options; /* merged; independent of portal and target records */
+	char boot[DSM_RESERVATION_BOOT_SIZE]; /* valid only for this boot ID; "": always valid */
+	/* not a login to perform: holds the previous credentials of the login in this slot */
+	bool former;
 };
 
-/** An ISID in use for ever. Key: initiator name, target name, slot. */
+/** A permanently allocated ISID. Key: initiator name, target name, slot. */
 struct store_isid {
 	char initiator_name[ISCSI_NAME_SIZE];
 	char target_name[ISCSI_NAME_SIZE];
@@ -124,30 +135,30 @@ struct store_isid {
 	struct iscsi_isid isid;
 };
 
-/** What stands for a portal group tag (0 .. 65535) where there is not just one. */
+/** Special values in place of a portal group tag (0 .. 65535). */
 enum {
-	STORE_GROUP_UNKNOWN = 0x10000, /* nobody has told it */
+	STORE_GROUP_UNKNOWN = 0x10000, /* the tag has not been reported */
 	STORE_GROUP_SEVERAL = 0x10001,
 };
 
-/** A nexus that may have writes. */
+/** An I_T nexus that may have writes in flight. Used for crash recovery. */
 struct store_open_nexus {
-	struct store_isid key; /* without the ISID */
-	uint32_t portal_group; /* that they went to: a tag, or STORE_GROUP_… */
+	struct store_isid key; /* ->isid is unused */
+	uint32_t portal_group; /* where the writes were sent: a tag, or STORE_GROUP_… */
 };
 
-/** Which settings of a map an administrator made. A mask. */
+/** Mask of the map settings that the administrator has set explicitly. */
 enum store_map_field {
-	STORE_MAP_POLICY = 0x1, /* explicitly set: comes before vendor/product and default */
+	STORE_MAP_POLICY = 0x1, /* overrides the [device] section and the default */
 	STORE_MAP_FAILBACK = 0x2,
 	STORE_MAP_NO_PATH = 0x4,
 };
 
-/** A map's settings. Key: wwid. A record also keeps the map's name for ever. */
+/** A map's settings. Key: wwid. The record also reserves the map's name permanently. */
 struct store_map {
 	char wwid[STORE_WWID_SIZE];
-	char name[PLANE_NAME_MAX];  /* "mpath0"…; given once */
-	char alias[PLANE_NAME_MAX]; /* the administrator's; "" none */
+	char name[PLANE_NAME_MAX];  /* such as "mpath0"; assigned once */
+	char alias[PLANE_NAME_MAX]; /* set by the administrator; "": none */
 	unsigned int specified;     /* mask of store_map_field */
 	char policy[STORE_POLICY_SIZE];
 	enum policy_failback failback;
@@ -155,20 +166,23 @@ struct store_map {
 	uint32_t no_path_timeout_ms;
 };
 
-/** What is set for one path of a map. Key: wwid, target name, portal (host and port). */
+/** Settings for one path of a map. Key: wwid, target name, portal (host and port). */
 struct store_path {
 	char wwid[STORE_WWID_SIZE];
 	char target_name[ISCSI_NAME_SIZE];
-	struct iscsi_address address; /* of the session */
+	struct iscsi_address address; /* the session's portal */
 	enum policy_role role;
 	bool preferred;
 	uint32_t weight;
 };
 
-/** A target that has shown a map's unit; the first is the one that it was made for. Key: both texts. */
+/**
+ * A target that has exported a map's LUN. The first record of a map is the target for which the map
+ * was created. Key: wwid and target name.
+ */
 struct store_map_target {
 	char wwid[STORE_WWID_SIZE];
-	char target_name[ISCSI_NAME_SIZE]; /* of other transports: the port */
+	char target_name[ISCSI_NAME_SIZE]; /* for other transports: the port name */
 	enum store_auth auth;              /* how its session authenticated */
 };
 
@@ -180,139 +194,156 @@ struct store_map_lun {
 	bool duplicated; /* the target also presents another LUN with this WWID */
 };
 
-/** A map that services need. Key: wwid. */
+/** A map that services depend on (`pathctl bind`). Key: wwid. */
 struct store_binding {
 	char wwid[STORE_WWID_SIZE];
 };
 
-/** A unit that somebody attached or detached. Key: target name and LUN. */
+/** A LUN that was explicitly attached or detached. Key: target name and LUN. */
 struct store_unit {
 	char target_name[ISCSI_NAME_SIZE];
-	uint32_t lun;               /* the number that people use */
-	char wwid[STORE_WWID_SIZE]; /* what was there then; "": nobody has seen it yet */
-	bool wanted;                /* false: detached */
+	uint32_t lun;               /* plain LUN number, not SAM-encoded */
+	char wwid[STORE_WWID_SIZE]; /* WWID at that time; "": not seen yet */
+	bool wanted;                /* true: attached; false: detached */
 };
 
-/** A target's strongest CHAP algorithm seen: no weaker one is accepted later. Key: target name. */
+/**
+ * The strongest CHAP algorithm that a target has used. Weaker ones are rejected afterwards. Key:
+ * target name.
+ */
 struct store_chap_memory {
 	char target_name[ISCSI_NAME_SIZE];
 	uint8_t algorithm; /* enum iscsi_chap_algorithm */
 };
 
-/** The number of a slot's session, where it is not the one that its ISID gives it. Key: target name, slot. */
+/** A session number that overrides the default of isids_number(). Key: target name, slot. */
 struct store_session_number {
 	char target_name[ISCSI_NAME_SIZE];
 	uint16_t slot;
 	uint16_t number;
 };
 
-/** A target that spells its name otherwise than it is known here. Key: target name. */
+/** A target's own spelling of its name, if it differs from the normalized one. Key: target name. */
 struct store_spelling {
 	char target_name[ISCSI_NAME_SIZE];
 	char spelling[ISCSI_NAME_SIZE];
 };
 
-/** What this node wants of a protected unit. Key: wwid. Stays when the unit's map is removed. */
+/** This node's persistent reservation state for a LUN. Key: wwid. Survives removal of the map. */
 struct store_reservation {
 	char wwid[STORE_WWID_SIZE];
 	struct dsm_reservation_record record;
 };
 
-/** Keys on a unit as they were read once, each with the number of nexuses that had it. */
+/** A snapshot of a LUN's reservation keys, each with the number of nexuses that registered it. */
 struct store_keys {
 	uint32_t generation;
-	uint32_t count; /* of those below */
+	uint32_t count; /* valid entries in both arrays */
 	uint64_t keys[STORE_KEYS_MAX];
 	uint32_t registrations[STORE_KEYS_MAX];
 };
 
 enum store_fence_state {
-	STORE_FENCE_OPEN,     /* still to be carried out: before that the unit is not used again */
+	STORE_FENCE_OPEN,     /* must be executed before the LUN is used again */
 	STORE_FENCE_DONE,
-	STORE_FENCE_SUFFERED, /* the victim is this node */
-	STORE_FENCE_OVER,     /* whoever the victim was, it has been let in again */
-	STORE_FENCE_GIVEN_UP, /* an administrator took an open one back */
+	STORE_FENCE_SUFFERED, /* this node was fenced by another node */
+	STORE_FENCE_OVER,     /* the fenced node has been readmitted */
+	STORE_FENCE_GIVEN_UP, /* an administrator withdrew a pending fence */
 };
 
-/** The last fence of a node on one unit. Key: wwid and victim. */
+/** The most recent fence of one node on one LUN. Key: wwid and ->victim. */
 struct store_fence {
 	char wwid[STORE_WWID_SIZE];
-	uint64_t victim; /* its key */
+	uint64_t victim; /* key of the node being fenced */
 	enum store_fence_state state;
-	char who[64];        /* ordered it; of this node: the nodes that were in then */
-	uint64_t ordered_us; /* since 1970; SUFFERED: when it was noticed */
-	uint64_t ended_us;   /* 0: not yet */
-	bool met;            /* the victim's key was there */
-	enum dsm_reservation_ending ending; /* of the victim's commands */
-	char result[160];    /* in words */
+	char who[64];        /* requester; BY_PEER: the nodes registered at that time */
+	uint64_t ordered_us; /* Unix time; BY_PEER: when it was detected */
+	uint64_t ended_us;   /* 0: not finished yet */
+	bool met;            /* the fenced node's key was registered */
+	enum dsm_reservation_ending ending; /* how its commands were aborted */
+	char result[160];    /* human-readable */
 	struct store_keys before;
 	struct store_keys after;
 };
 
-/** The node: one record, always there. */
+/** Host-wide settings. There is always exactly one record. */
 struct store_node {
-	char name[ISCSI_NAME_SIZE]; /* "": from the configuration or the host name */
-	uint32_t host_random; /* 24 bits, drawn when the database was made, or copied to this host */
-	struct secret_sealed target_secret; /* mutual CHAP: the one secret for all targets */
-	struct secret_sealed file_secret; /* the same, as target-secret-file had it when it was read last */
-	uint64_t cluster_id; /* of reservation keys; 0: not set */
+	/* initiator name; "": from the configuration or the host name */
+	char name[ISCSI_NAME_SIZE];
+	/* 24 bits of the ISIDs; chosen when the database was created or copied to this host */
+	uint32_t host_random;
+	struct secret_sealed target_secret; /* mutual CHAP: default secret for all targets */
+	struct secret_sealed file_secret; /* the same, as last read from target-secret-file */
+	uint64_t cluster_id; /* for reservation keys; 0: not set */
 	uint16_t node_id;    /* 0: not set */
 };
 
 /* ---- open and read ---- */
 
 /**
- * store_open - open or make the database; upgrades an older schema, checks integrity.
- * @state_dir: made (0700) if missing
+ * store_open - open or create the database, check its integrity and upgrade its schema.
+ * @state_dir: created (0700) if missing
  *
- * Returns 0 and *out, or in @fault: -EUCLEAN damaged, or gone while its copy is there; -ENOTSUP made
- * by a newer pathd; -EBUSY another daemon has it; -EACCES, -EIO, -ENOSPC as they are.
+ * Returns 0 and sets *out, or in @fault:
+ *   -EUCLEAN  the database is corrupt, or is missing although its backup exists
+ *   -ENOTSUP  it was written by a newer pathd
+ *   -EBUSY    another daemon has it open
+ *   -EACCES, -EIO, -ENOSPC with their usual meanings
  */
 int store_open(const char *state_dir, struct store **out, struct fault *fault);
 
-/** store_open_on - the same, on this machine. */
+/** store_open_on - like store_open(), but the caller supplies the host's identifiers. */
 int store_open_on(const char *state_dir, const struct machine *machine, struct store **out,
 		  struct fault *fault);
 
 /**
- * store_check_version - -ENOTSUP: made by a newer pathd, so this one would not start. While another one runs,
- * too; what else may be wrong only store_open() finds.
+ * store_check_version - return -ENOTSUP if a newer pathd wrote the database.
+ *
+ * This pathd would then fail to start. The check also works while another daemon is running. Only
+ * store_open() detects other problems.
  */
 int store_check_version(const char *state_dir, struct fault *fault);
 
 /**
- * store_was_copied - the folder came from another machine: it has new ISIDs, and nothing is known of
- * writes that may be on their way. Two hosts with the same ones would end each other's sessions. Where that
- * machine had a reservation key, this one counts as its twin.
+ * store_was_copied - return whether the state directory came from another host.
+ *
+ * In that case store_open() has discarded the ISIDs, because two hosts with the same ISIDs would
+ * terminate each other's sessions, and the records of nexuses with in-flight writes. On LUNs where
+ * the other host had a reservation key, this host is marked as having a duplicate node ID.
  */
 bool store_was_copied(const struct store *store);
 
-/** store_keep_copy - renew the older copy of the database, in the pool. Never blocks. */
+/** store_backup - refresh the backup of the database in the pool. Never blocks. */
 void store_keep_copy(struct store *store);
 
 /**
- * store_keep_last_copy - renew it at an end in order, when the pool is gone. Blocks, on the disk that
- * store_close() writes the same changes to. Not where the daemon began with more than the copy has, unless
- * store_keep_copy() came since: that state may end each start after a while, and this one was only stopped first.
+ * store_backup_at_exit - refresh the backup during a clean shutdown, after pool_free().
+ *
+ * Blocks, but only on the disk to which store_close() writes the same changes. Does nothing if the
+ * database was newer than the backup at startup and store_backup() has not been called since: that
+ * state might make the daemon fail some time after every start, and this run may only have been
+ * stopped before it did.
  */
 void store_keep_last_copy(struct store *store);
 
-/** store_copy_hint - what to do about a damaged database. */
+/** store_restore_hint - write a hint on how to recover from a corrupt database to @text. */
 void store_copy_hint(const char *state_dir, char *text, size_t size);
 
 /**
- * store_restore - put the copy in the place of the database, which is kept as pathd.db.damaged. Blocks;
- * no daemon may run. Where this node had a reservation key it counts as fenced afterwards.
+ * store_restore - replace the database with its backup.
+ *
+ * The old database is kept as pathd.db.damaged. Afterwards this node is treated as fenced on every
+ * LUN on which it had a reservation key. Blocks. No daemon may be running.
  */
 int store_restore(const char *state_dir, struct fault *fault);
 
-/** store_attach - from now on store_submit() runs changes in @pool (its STORE lane). */
+/** store_attach - make store_submit() run its changes in the STORE queue of @pool. */
 void store_attach(struct store *store, struct pool *pool);
 
-/** Closes. With a pool attached: after pool_free(), so that all submitted changes are done. */
+/** Close the database. If a pool is attached, call pool_free() first to complete all changes. */
 void store_close(struct store *store);
 
-/** All that the database holds; arrays in the order of creation. */
+/** The complete contents of the database. The arrays are in creation order. */
 struct store_image {
 	struct store_node node;
 	struct store_portal *portals;
@@ -357,37 +388,39 @@ struct store_image {
 	size_t fence_count;
 };
 
-/** store_load - read everything. @out: zeroed by the caller; freed by store_image_free(). */
+/** store_load - read the whole database into the zeroed @out. Free it with store_image_free(). */
 int store_load(struct store *store, struct store_image *out, struct fault *fault);
 void store_image_free(struct store_image *image);
 
-/** The next unused login id; the loop counts on by itself from what it got. Never blocks. */
+/** Allocate the next unused login ID from an in-memory counter. Never blocks. */
 uint64_t store_next_login_id(struct store *store);
 
-/* ---- change ---- */
+/* ---- changes ---- */
 
 enum store_change_kind {
-	STORE_PUT_PORTAL,          /* insert or replace; so are all PUTs */
-	STORE_REMOVE_PORTAL,       /* or iSNS server, and what it discovered; key fields of .portal */
+	STORE_PUT_PORTAL,          /* insert or replace, like all PUTs */
+	/* .portal.address; also for an iSNS server; removes its discovery results */
+	STORE_REMOVE_PORTAL,
 	STORE_PUT_ISNS_SERVER,     /* .portal */
 	STORE_PUT_IPSEC,
 	STORE_REMOVE_IPSEC,        /* .ipsec.address */
-	STORE_PUT_TARGET,          /* it has no portals beside its own then */
+	STORE_PUT_TARGET,          /* also removes the target's additional portals */
 	STORE_REMOVE_TARGET,       /* .target.name */
 	STORE_PUT_TARGET_PORTAL,   /* -ENOENT if there is no such target */
 	STORE_PUT_DISCOVERED,
-	STORE_CLEAR_DISCOVERED,    /* all of .discovered.portal */
+	STORE_CLEAR_DISCOVERED,    /* all results of .discovered.portal */
 	STORE_PUT_LOGIN,
 	STORE_REMOVE_LOGIN,        /* .login.id */
-	STORE_AWAIT_LOGIN,         /* the same, unless it was removed: it is awaited from now on */
+	STORE_AWAIT_LOGIN,         /* .login.id: set ->awaited if the login still exists */
 	STORE_PUT_ISID,            /* -EEXIST if the key has another ISID, or the ISID another key */
-	STORE_REPLACE_ISID,        /* the same, but what is in its way goes: a session has it already */
-	STORE_OPEN_NEXUS,          /* it may have writes from now on, or has them in another portal group */
-	STORE_CLOSE_NEXUS,         /* it has ended, and none are on their way; .open_nexus.key */
+	/* like PUT, but deletes conflicting records, because a session already uses the ISID */
+	STORE_REPLACE_ISID,
+	STORE_OPEN_NEXUS,          /* the nexus may now have writes, or its portal group changed */
+	STORE_CLOSE_NEXUS,         /* .open_nexus.key: closed, with no writes in flight */
 	STORE_PUT_MAP,
-	STORE_REMOVE_MAP,          /* .map.wwid, with its paths, targets and binding */
+	STORE_REMOVE_MAP,          /* .map.wwid; also removes its paths, targets and binding */
 	STORE_PUT_PATH,            /* -ENOENT if there is no such map */
-	STORE_REMOVE_PATHS,        /* all of .path.wwid */
+	STORE_REMOVE_PATHS,        /* all paths of .path.wwid */
 	STORE_PUT_MAP_TARGET,      /* -ENOENT as above */
 	STORE_PUT_MAP_LUN,         /* -ENOENT as above */
 	STORE_PUT_BINDING,         /* -ENOENT as above */
@@ -400,7 +433,7 @@ enum store_change_kind {
 	STORE_PUT_RESERVATION,
 	STORE_REMOVE_RESERVATION,  /* .reservation.wwid */
 	STORE_PUT_FENCE,           /* -ENOENT if there is no such map */
-	STORE_PUT_NODE,            /* host_random and file_secret are left alone */
+	STORE_PUT_NODE,            /* does not change host_random and file_secret */
 	STORE_PUT_FILE_SECRET,     /* .node.file_secret */
 };
 
@@ -431,20 +464,22 @@ struct store_change {
 };
 
 /**
- * store_apply - carry out all @changes or none; on disk when it returns 0. Blocks.
- * Removing what is not there is no error. Errors: -EEXIST, -ENOENT as above; -EIO, -ENOSPC.
+ * store_apply - apply all @changes in one transaction. Blocks.
+ *
+ * The changes are on disk when it returns 0. Removing a record that does not exist is not an error.
+ * Errors: -EEXIST and -ENOENT as listed in enum store_change_kind; -EIO; -ENOSPC.
  */
 int store_apply(struct store *store, const struct store_change *changes, size_t count,
 		struct fault *fault);
 
-/** @code: 0 or as store_apply(); @fault valid when negative. In the loop thread. */
+/** Completion, called in the main loop. @code is as for store_apply(); @fault is valid if < 0. */
 typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);
 
 /**
- * store_submit - the same in the pool, in the order of submission; several waiting submissions
- * share one write to disk. @changes are copied; done() may be NULL.
+ * store_submit - like store_apply(), but asynchronously in the pool, in submission order.
  *
- * Returns 0, or -ENOMEM (then done() is not called).
+ * Submissions that are queued together share one disk write. @changes is copied. @done may be NULL.
+ * Returns 0, or -ENOMEM, in which case @done is not called.
  */
 int store_submit(struct store *store, const struct store_change *changes, size_t count,
 		 store_done_fn done, void *owner);

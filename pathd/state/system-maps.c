@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 
-#define LAYERS_MAX 16 /* our limit: devices on top of each other */
+#define LAYERS_MAX 16 /* our limit: depth of stacked block devices */
 
 bool system_maps_have(const struct system_maps *maps, const char *wwid)
 {
@@ -41,7 +41,10 @@ static bool read_wwid(const char *device, char wwid[PLANE_NAME_MAX])
 	       (strcmp(prefix, "mpath") == 0 || strcmp(prefix, "pathd") == 0);
 }
 
-/* @device: its folder in sysfs. A partition of MD lies in that of its whole. */
+/*
+ * Add the maps at or below @device, a sysfs directory. For a partition of an MD device, the slaves
+ * are listed in the parent directory.
+ */
 static void add_below(const char *device, unsigned int layer, struct system_maps *maps)
 {
 	cleanup(fclosep) FILE *partition = open_file("%s/partition", device);
@@ -70,7 +73,10 @@ static bool is_within(const char *folder, const char *mount_point)
 	       (length == 1 || folder[length] == '/' || folder[length] == '\0');
 }
 
-/* btrfs has numbers of its own, and a device as its source. */
+/*
+ * Find the sysfs directory of a mount's device. btrfs reports an anonymous device number (major 0),
+ * so use the mount source instead.
+ */
 static void name_device(const char *root, const char *numbers, const char *line, char device[PATH_MAX])
 {
 	const char *rest = strstr(line, " - ");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The maps that the system itself is on, with whatever partitions, volumes or encryption between. Nothing
- * can be done without them: not even written down that their paths may be used again.
+ * Finds the maps that hold the system's own file systems, through any layers of partitions, volumes
+ * or encryption. Nothing works without these maps: the daemon could not even record that their
+ * paths may be used again.
  */
 #pragma once
 
@@ -18,12 +19,12 @@ struct system_maps {
 };
 
 /**
- * system_maps_add - those that have @folder, or would when it is made.
- * @root: "", or a folder that has a machine's files
+ * system_maps_add - add the maps that hold directory @dir, which need not exist yet.
+ * @root: "" or an alternative root directory
  *
- * Blocks. What cannot be read has no map.
+ * Blocks. A device whose sysfs entries cannot be read is assumed not to be on a map.
  */
 void system_maps_add(const char *root, const char *folder, struct system_maps *maps);
 
-/** system_maps_have - @maps may be NULL: there are none. */
+/** system_maps_have - return whether @wwid is in @maps. NULL is treated as an empty set. */
 bool system_maps_have(const struct system_maps *maps, const char *wwid);

@@ -20,7 +20,9 @@ void loop_first(void)
 int loop_add_work(struct sd_event *event, struct sd_event_source **out,
 		  sd_event_io_handler_t handler, void *owner)
 {
-	/* Can always be read: whenever it is enabled, it has its place among the others. */
+	/*
+	 * The eventfd is always readable, so when enabled it is queued like any other I/O source.
+	 */
 	cleanup(closep) int fd = eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK);
 	sd_event_source *source = NULL;
 	int result;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How long one turn of the loop may last, and who comes next. */
+/* Time slices for long work in the main event loop, and thread priorities. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,10 +10,10 @@
 #define LOOP_TURN_MS 5
 
 /**
- * loop_turn_over - whether this turn of the loop has lasted for its time.
+ * time_slice_expired - return whether this event loop iteration has used up its time slice.
  *
- * What may be long, as the news of a thousand paths, then leaves the rest to its next turn: others
- * have theirs in between, and whoever asks for the status is answered.
+ * Long work, such as handling the events of a thousand paths, then defers the rest to a later
+ * iteration. Other event sources run in between, so status queries still get a reply.
  */
 static inline bool loop_turn_over(struct sd_event *event)
 {
@@ -26,20 +26,21 @@ static inline bool loop_turn_over(struct sd_event *event)
 	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 > began_us + turn_us;
 }
 
-#define LOOP_PRIORITY 2       /* in real time; also of threads that must not wait for others */
-#define BACKGROUND_PRIORITY 1 /* of threads whose work can wait until the loop rests */
+#define LOOP_PRIORITY 2       /* SCHED_RR: the main loop and threads that must not be delayed */
+#define BACKGROUND_PRIORITY 1 /* SCHED_RR: threads whose work can wait until the main loop sleeps */
 
-/** loop_first - called by such a thread: where it runs in real time, the loop goes first. */
+/** thread_set_background - lower the calling thread to BACKGROUND_PRIORITY if it uses SCHED_RR. */
 void loop_first(void);
 
 /**
- * loop_add_work - an event source for work that can take many turns of the loop.
- * @handler: when enabled once (SD_EVENT_ONESHOT), is called after all that waits already; its
- *	descriptor says nothing
+ * loop_add_work - add an event source for work that can span many event loop iterations.
+ * @handler: after the source is enabled with SD_EVENT_ONESHOT, runs after all sources that are
+ *   already pending; its fd argument has no meaning
  *
- * sd_event_add_defer() is not for this: a source of that kind that is enabled in its own turn comes
- * before every descriptor and timer, until it has no more work.
- * Returns 0 with *out, disabled, or a negative errno. Uses one descriptor.
+ * sd_event_add_defer() is unsuitable for this. A defer source that re-enables itself runs before
+ * every descriptor and timer until it has no more work.
+ *
+ * Returns 0 and a disabled source in *out, or a negative errno. Uses one file descriptor.
  */
 int loop_add_work(struct sd_event *event, struct sd_event_source **out,
 		  sd_event_io_handler_t handler, void *owner);

@@ -143,7 +143,10 @@ static int read_unit(const char *text, char out[WISH_NAME_SIZE], struct fault *f
 	return 0;
 }
 
-/* NAA and EUI-64, which labels and arrays show in capital letters, too; other identities are text. */
+/*
+ * Return whether @wwid is an NAA or EUI-64 identifier. Labels and arrays also print these in upper
+ * case. Other WWIDs are case-sensitive text.
+ */
 static bool is_number(const char *wwid)
 {
 	return (*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
@@ -346,7 +349,7 @@ static int set_login(struct wish *wish, const char *key, const char *value, stru
 
 /* ---- options of maps ---- */
 
-/* Options of [map] that no command sets; a bit each in wish_map.timers. */
+/* Options of [map] that no command can set. Each has a bit in config_object_map.timers. */
 static const char *const timer_keys[] = {
 	"verify-interval", "recovery-interval", "retry-count", "retry-interval",
 };
@@ -450,7 +453,7 @@ int wishes_set(struct wishes *wishes, const char *key, const char *value, struct
 	return set_map(wish, key, value, fault);
 }
 
-/* ---- the whole ---- */
+/* ---- checks after parsing ---- */
 
 static int fail(const struct wish *wish, struct fault *fault)
 {

@@ -10,11 +10,13 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-#define ANSWER_BYTES 32768 /* the kernel makes no part of a list longer */
+#define ANSWER_BYTES 32768 /* the kernel sends no larger part of a dump */
 
 /*
- * A policy takes the place of one with the same selector, whatever their priorities, and nothing is left when it
- * goes. So the guard's names a user, whom no key daemon names, and the kernel does not look at.
+ * A new policy replaces an existing one with the same selector, whatever their priorities, and the
+ * old one is not restored when the new one is removed. To keep the drop policy's selector unique,
+ * it sets the user field. IKE daemons do not set that field, and the kernel ignores it when
+ * matching packets.
  */
 #define GUARD_USER 0x70617468
 
@@ -25,10 +27,10 @@ static const struct xfrm_lifetime_cfg for_ever = {
 	.hard_packet_limit = XFRM_INF,
 };
 
-/** A policy of a list. */
+/** One policy from a dump. */
 struct policy {
 	struct xfrm_userpolicy_info info;
-	bool partial; /* only for packets with a mark, or of one interface or port of ours */
+	bool partial; /* restricted to a packet mark, an interface or a local port */
 	struct xfrm_templates templates;
 };
 
@@ -55,7 +57,7 @@ static uint16_t port_of(const union resolve_address *address)
 	return address->any.sa_family == AF_INET6 ? address->in6.sin6_port : address->in.sin_port;
 }
 
-/* ---- talking ---- */
+/* ---- netlink ---- */
 
 static void decode_templates(const struct rtattr *attribute, struct xfrm_templates *out)
 {
@@ -87,7 +89,10 @@ static void decode_policy(const struct nlmsghdr *message, struct policy *out)
 	}
 }
 
-/* Both kinds of end begin with the outcome. Returns 0 or a negative errno. */
+/*
+ * Read replies up to NLMSG_ERROR or NLMSG_DONE. Both begin with the result, which is returned as 0
+ * or a negative errno.
+ */
 static int receive(int fd, policy_fn visit, void *owner)
 {
 	cleanup(freep) struct nlmsghdr *answer = malloc(ANSWER_BYTES);
@@ -111,7 +116,7 @@ static int receive(int fd, policy_fn visit, void *owner)
 	return -ENOMEM;
 }
 
-/* @visit: NULL: an order; else it gets each policy of the list */
+/* Send a request. If @visit is not NULL, it is a dump request and @visit gets each policy. */
 static int talk(uint16_t type, const void *body, size_t size, policy_fn visit, void *owner)
 {
 	cleanup(closep) int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM);
@@ -139,7 +144,7 @@ static int visit_policies(policy_fn visit, void *owner, struct fault *fault)
 	return code < 0 ? refuse(fault, code, "read the kernel's IPsec policies") : 0;
 }
 
-/* ---- the guard ---- */
+/* ---- drop policy ---- */
 
 static int guard(const union resolve_address *portal, uint8_t direction, bool wanted)
 {
@@ -148,7 +153,7 @@ static int guard(const union resolve_address *portal, uint8_t direction, bool wa
 	struct xfrm_userpolicy_id id;
 	int code;
 
-	memset(&info, 0, sizeof(info)); /* the kernel compares the padding, too */
+	memset(&info, 0, sizeof(info)); /* the kernel also compares the padding */
 	info.sel.family = portal->any.sa_family;
 	info.sel.proto = IPPROTO_TCP;
 	info.sel.user = GUARD_USER;
@@ -188,7 +193,7 @@ int xfrm_guard(const union resolve_address *portal, bool wanted, struct fault *f
 	return out > 0 || code > 0;
 }
 
-/* ---- which policy counts ---- */
+/* ---- finding the effective policy ---- */
 
 static bool is_within(const union resolve_address *address, const xfrm_address_t *network, unsigned int bits)
 {
@@ -229,7 +234,7 @@ static bool leads_to(const struct policy *policy, const union resolve_address *p
 struct search {
 	const union resolve_address *source;
 	const union resolve_address *portal;
-	uint64_t out_priority, in_priority; /* of the best so far */
+	uint64_t out_priority, in_priority; /* of the best matches so far */
 	struct xfrm_protection *best;
 	struct xfrm_sources *sources;
 };
@@ -297,14 +302,14 @@ int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *o
 	return visit_policies(keep_source, &search, fault);
 }
 
-/* ---- what a key daemon has left ---- */
+/* ---- policies left behind by an IKE daemon ---- */
 
 struct sweep {
 	const union resolve_address *portal;
-	int code; /* of the last one that stays */
+	int code; /* error of the last failed deletion */
 };
 
-/* Exactly for this host and port: others may have chosen our priority for a wider one. */
+/* Require an exact host and port match: another program may use our priority for a wider policy. */
 static bool is_own(const struct policy *policy, const union resolve_address *portal)
 {
 	const struct xfrm_selector *selector = &policy->info.sel;
@@ -341,7 +346,7 @@ int xfrm_remove_own(const union resolve_address *portal, struct fault *fault)
 	return sweep.code < 0 ? refuse(fault, sweep.code, "have the kernel pass plain text") : code;
 }
 
-/* ---- a socket's own ---- */
+/* ---- per-socket policies ---- */
 
 static int pin(int fd, int family, uint8_t direction, const struct xfrm_templates *templates)
 {
@@ -357,8 +362,9 @@ static int pin(int fd, int family, uint8_t direction, const struct xfrm_template
 	const size_t size = templates->count * sizeof(policy.templates[0]);
 
 	memcpy(policy.templates, templates->all, size);
+	/* a template may name the current SA, but the connection must survive rekeying */
 	for (size_t i = 0; i < templates->count; i++)
-		policy.templates[i].id.spi = 0; /* a policy may name today's keys; the connection outlasts them */
+		policy.templates[i].id.spi = 0;
 	return setsockopt(fd, family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP,
 			  family == AF_INET6 ? IPV6_XFRM_POLICY : IP_XFRM_POLICY, &policy,
 			  (socklen_t)(sizeof(policy.info) + size));

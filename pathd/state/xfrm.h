@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The kernel's IPsec policies, as far as they concern one portal. The kernel is asked, not a key daemon:
- * whoever made a policy, it is the kernel that goes by it. All of this needs CAP_NET_ADMIN.
+ * Reads and changes the kernel's IPsec policies for one portal. This module queries the kernel
+ * rather than the IKE daemon, because the kernel enforces a policy no matter which program
+ * installed it. All functions require CAP_NET_ADMIN.
  * Source: linux/xfrm.h; RFC 4301, 4.4.1 (the security policy database).
  */
 #pragma once
@@ -13,53 +14,69 @@
 
 #include "resolve.h"
 
-#define XFRM_OWN_PRIORITY 3260 /* of policies that the key daemon makes for pathd; the lowest number wins */
+/* priority of the policies that the IKE daemon installs for pathd; the lowest number wins */
+#define XFRM_OWN_PRIORITY 3260
 #define XFRM_TEMPLATES_MAX 6   /* the kernel's XFRM_MAX_DEPTH */
-#define XFRM_SOURCES_MAX 16    /* our limit: as many as interfaces of a login */
+#define XFRM_SOURCES_MAX 16    /* our limit: equals the limit on interfaces per login */
 
-/** What a policy does to packets, or asks of them. */
+/** The transforms that a policy applies to outgoing packets or requires of incoming ones. */
 struct xfrm_templates {
 	size_t count;
 	struct xfrm_user_tmpl all[XFRM_TEMPLATES_MAX];
 };
 
-/** What is done to the packets of a connection. */
+/** The IPsec protection of a connection. */
 struct xfrm_protection {
-	bool encrypts; /* both ways; else some are dropped or pass as they are, and the rest is not valid */
-	bool own;      /* the policy for those that leave was made for pathd */
+	/*
+	 * ESP is required in both directions; if false, packets may be dropped or unencrypted, and
+	 * the other members are not valid
+	 */
+	bool encrypts;
+	bool own;      /* the outbound policy was installed for pathd */
 	struct xfrm_templates out;
 	struct xfrm_templates in;
 };
 
-/** Addresses of this host. */
+/** Local source addresses. */
 struct xfrm_sources {
 	size_t count;
 	union resolve_address all[XFRM_SOURCES_MAX];
 };
 
 /*
- * These four return 0, or a negative errno in @fault. They may block: the kernel loads modules for them, or
- * for a key daemon that has its turn first.
+ * The next four functions return a negative errno in @fault on failure. They may block while the
+ * kernel loads modules, either for them or for an earlier request of an IKE daemon.
  */
 
 /**
- * xfrm_guard - have TCP to and from @portal dropped where no other policy says anything; or not any more.
- * It outlasts the daemon. Returns 1 if it was not so before, in one direction or both.
+ * xfrm_set_drop_policy - add (@wanted) or remove the drop policies for @portal.
+ *
+ * They drop TCP packets to and from @portal that no other policy matches, and they persist after
+ * the daemon exits. Returns 1 if either direction changed, otherwise 0.
  */
 int xfrm_guard(const union resolve_address *portal, bool wanted, struct fault *fault);
 
-/** xfrm_find - what the two policies say that count for any TCP connection from @source to @portal. */
+/**
+ * xfrm_find - get the inbound and outbound policy for TCP from @source to @portal. 0 on success.
+ */
 int xfrm_find(const union resolve_address *source, const union resolve_address *portal,
 	      struct xfrm_protection *out, struct fault *fault);
 
-/** xfrm_own_sources - from where policies that were made for pathd lead to @portal. */
+/** xfrm_own_sources - list the source addresses of pathd's policies for @portal. 0 on success. */
 int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *out, struct fault *fault);
 
-/** xfrm_remove_own - the policies to and from @portal that were made for pathd: a key daemon that is killed leaves them. */
+/**
+ * xfrm_remove_own - delete pathd's policies to and from @portal. 0 on success.
+ *
+ * An IKE daemon that is killed leaves them behind.
+ */
 int xfrm_remove_own(const union resolve_address *portal, struct fault *fault);
 
 /**
- * xfrm_pin - a new socket sends and receives with this @protection or not at all, whatever becomes of the
- * policies, and whoever holds it. Returns 0, or a negative errno in @fault. Never blocks.
+ * xfrm_pin - set per-socket policies that require @protection on a new socket.
+ *
+ * The socket then sends and receives with this protection or not at all, even if the global
+ * policies change or the socket is handed over. Returns 0, or a negative errno in @fault. Never
+ * blocks.
  */
 int xfrm_pin(int fd, int family, const struct xfrm_protection *protection, struct fault *fault);
