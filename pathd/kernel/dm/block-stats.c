@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <sys/sysmacros.h>
 
-/* I/Os, merges, sectors, ms of reads, of writes; in flight; … */
+/*
+ * The file lists I/Os, merges, sectors and ms for reads, the same for writes, then I/Os in flight.
+ */
 void block_stats_read(dev_t device, struct block_stats *out)
 {
 	char path[64];

@@ -6,7 +6,9 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
-/* Which group of @have has the same paths as @group of @want; false: none. */
+/*
+ * Find the group of @have that has the same paths as @group of @want. Returns false if none does.
+ */
 static bool counterpart(const struct dm_table *want, uint32_t group, const struct dm_table *have,
 			uint32_t *out)
 {
@@ -33,8 +35,9 @@ static bool counterpart(const struct dm_table *want, uint32_t group, const struc
 }
 
 /*
- * Same groups of the same paths; and apart from the one to be used, which a message can choose,
- * in the same order, in which the kernel tries them when it has lost that one.
+ * Return true if both tables have the same groups with the same paths, in the same order. The
+ * position of the best group is ignored, because switch_group can select it. The order of the other
+ * groups matters, because the kernel tries them in that order when the current group fails.
  */
 static bool same_groups(const struct dm_table *want, const struct dm_table *have)
 {
@@ -71,7 +74,7 @@ static void add(struct dm_change *change, enum dm_message_kind kind, dev_t devic
 		(struct dm_message){ .kind = kind, .device = device, .group = group };
 }
 
-/* Paths of both tables whose state is not as @active says it should be. */
+/* Add a message for each path in both tables whose state must change to @active. */
 static void add_paths(struct dm_change *change, const struct dm_table *want,
 		      const struct dm_table *have, bool active)
 {
@@ -114,7 +117,10 @@ void dm_change_find(const struct dm_table *want, const struct dm_table *have,
 	if (want->queue && !have->queue)
 		add(change, DM_MESSAGE_QUEUE, 0, 0);
 	add_paths(change, want, have, true);
-	/* Before the last path fails: what comes between the two would be queued. */
+	/*
+	 * Stop queueing before the last path fails. Otherwise I/O that arrives in between is
+	 * queued.
+	 */
 	if (!want->queue && have->queue)
 		add(change, DM_MESSAGE_NO_QUEUE, 0, 0);
 	add_paths(change, want, have, false);

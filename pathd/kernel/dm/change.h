@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The least that turns the table of the kernel into the wanted one. Pure. */
+/*
+ * Compute the smallest set of operations that turns the kernel's multipath table into the desired
+ * table. These functions do no I/O.
+ */
 #pragma once
 
 #include "table.h"
@@ -14,40 +17,47 @@ enum dm_message_kind {
 
 struct dm_message {
 	enum dm_message_kind kind;
-	dev_t device;   /* fail, reinstate */
-	uint32_t group; /* switch: as the kernel counts, from 1 */
+	dev_t device;   /* for FAIL and REINSTATE */
+	uint32_t group; /* for SWITCH; the kernel numbers groups from 1 */
 };
 
-/** What messages cannot do. */
+/** The table load that is needed for changes that messages cannot make. */
 enum dm_load {
 	DM_LOAD_NONE,
-	DM_LOAD_CREATE, /* there is no map */
-	DM_LOAD_RELOAD, /* another table of the same size */
-	DM_LOAD_RESIZE, /* another size */
+	DM_LOAD_CREATE, /* the map does not exist */
+	DM_LOAD_RELOAD, /* different table, same size */
+	DM_LOAD_RESIZE, /* different size */
 };
 
 struct dm_change {
 	enum dm_load load;
-	/** For the kernel's present table; what carries I/O comes before what takes it away. */
+	/**
+	 * Messages for the kernel's current table. Those that enable I/O precede those that disable
+	 * it.
+	 */
 	size_t message_count;
 	struct dm_message messages[POLICY_PATHS_MAX + 2];
 };
 
 /**
- * dm_change_find - from @have to @want.
- * @have: with its status; NULL: there is no map
+ * dm_change_find - compute the load and the messages that turn @have into @want.
+ * @have: the kernel's table, including its status; NULL if the map does not exist
  *
- * Paths that only @have has are left alone by the messages: a load removes them. The order of
- * groups matters only among those that are not in use, and the order of paths in a group not.
+ * No message is generated for paths that are only in @have, because a load removes them. The order
+ * of groups matters only among the groups that are not in use. The order of paths within a group
+ * does not matter.
  */
 void dm_change_find(const struct dm_table *want, const struct dm_table *have,
 		    struct dm_change *change);
 
-/** What must be said right after @want was loaded, when the kernel takes every path as active. */
+/**
+ * Compute the messages to send right after loading @want. The kernel treats every path of a new
+ * table as active, so the inactive paths must be failed.
+ */
 void dm_change_after_load(const struct dm_table *want, struct dm_change *change);
 
-/** As if the kernel had obeyed. */
+/** Update @have as if the kernel had executed @message. */
 void dm_change_note(struct dm_table *have, const struct dm_message *message);
 
-/** @text: of DM_MESSAGE_TEXT_MAX bytes. */
+/** Format @message for DM_TARGET_MSG. @text must hold DM_MESSAGE_TEXT_MAX bytes. */
 void dm_message_format(const struct dm_message *message, char *text);

@@ -44,7 +44,7 @@ int dm_control_run(int fd, unsigned long command, struct dm_ioctl *request)
 
 int dm_control_message(int fd, const char *uuid, const char *text)
 {
-	/* The header, the sector, then the text. */
+	/* The request consists of the header, a sector number and the text. */
 	union {
 		struct dm_ioctl header;
 		char bytes[sizeof(struct dm_ioctl) + sizeof(uint64_t) + MESSAGE_MAX];
@@ -65,7 +65,7 @@ int dm_control_arm(int fd)
 
 static dev_t device_of(uint64_t number)
 {
-	/* The kernel's "huge" encoding. */
+	/* Decode the format of the kernel's huge_encode_dev(). */
 	return makedev((number >> 8) & 0xfff, (number & 0xff) | ((number >> 12) & 0xfff00));
 }
 
@@ -137,7 +137,10 @@ int dm_control_target(int fd, const char *uuid, bool table, struct device *out,
 	if (!buffer)
 		return fault_set(fault, -ENOMEM, "no memory to look at a map");
 	dm_control_prepare(request, size, uuid);
-	/* Without the first flag it is the status; the second: do not wait for I/O. */
+	/*
+	 * The first flag selects the table instead of the status; the second avoids waiting for
+	 * I/O.
+	 */
 	request->flags = (table ? DM_STATUS_TABLE_FLAG : 0) | DM_NOFLUSH_FLAG;
 	result = ask(fd, DM_TABLE_STATUS, request, out, fault);
 	if (result == 0 && out->exists && !(request->flags & DM_BUFFER_FULL_FLAG))
@@ -154,14 +157,14 @@ int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault)
 		if (!buffer)
 			return fault_set(fault, -ENOMEM, "no memory for the list of maps");
 		dm_control_prepare(request, size, NULL);
-		request->flags = DM_UUID_FLAG; /* with UUIDs; from 5.13 on */
+		request->flags = DM_UUID_FLAG; /* include UUIDs (since Linux 5.13) */
 		if (ioctl(fd, DM_LIST_DEVICES, buffer) < 0)
 			return fault_set(fault, -errno, "cannot list the device-mapper's devices: %s",
 					 strerror(errno));
 		if (request->flags & DM_BUFFER_FULL_FLAG)
 			continue;
 		out->size = request->data_size < size ? request->data_size : size;
-		/* An empty list is one entry of device 0. */
+		/* The kernel returns an empty list as a single entry with device number 0. */
 		out->next = request->data_start;
 		out->buffer = take(buffer);
 		return 0;
@@ -169,7 +172,7 @@ int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault)
 	return fault_set(fault, -E2BIG, "more device-mapper devices than can be listed");
 }
 
-/* A text that ends within the buffer; NULL: it does not. */
+/* Return the string at @offset, or NULL if it is not terminated within the buffer. */
 static const char *text_at(const struct dm_control_list *list, size_t offset)
 {
 	if (offset >= list->size ||
@@ -182,7 +185,7 @@ bool dm_control_list_next(struct dm_control_list *list, struct dm_control_device
 {
 	const size_t start = list->next, name_at = start + offsetof(struct dm_name_list, name);
 	struct dm_name_list entry;
-	uint32_t numbers[2]; /* the event number, and flags */
+	uint32_t numbers[2]; /* event number and flags */
 	size_t at;
 
 	if (start == 0 || start + sizeof(entry) > list->size)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * /dev/mapper/control by hand, for what libdevmapper cannot do: several threads at a time, and
- * polling for events. None of these calls waits for I/O.
+ * Direct ioctls on /dev/mapper/control, for two things that libdevmapper does not support: calls
+ * from several threads at once, and polling for events. None of these calls waits for I/O.
  * Source: Linux include/uapi/linux/dm-ioctl.h, drivers/md/dm-ioctl.c.
  */
 #pragma once
@@ -13,27 +13,35 @@
 
 #include "base/fault.h"
 
-#define DM_UUID_MAX 129 /* with its 0 byte, as the kernel has it */
+#define DM_UUID_MAX 129 /* includes the NUL, as in the kernel */
 #define DM_NAME_MAX 128
-#define DM_CONTROL_TEXT_MAX 16384 /* of a table: our limit, several times what 64 paths need */
+/* Our own limit for the text of a table: several times what 64 paths need. */
+#define DM_CONTROL_TEXT_MAX 16384
 
-/** Returns a descriptor, or a negative errno in @fault. */
+/** Open /dev/mapper/control. Returns a descriptor, or the negative errno recorded in @fault. */
 int dm_control_open(struct fault *fault);
 
 struct dm_ioctl;
 
-/** The header of a command with @size bytes in all. @uuid: of the device; NULL: named otherwise. */
+/**
+ * Initialize the header of an ioctl request of @size bytes in total.
+ * @uuid: UUID of the device; NULL if the request does not select a device by UUID
+ */
 void dm_control_prepare(struct dm_ioctl *request, size_t size, const char *uuid);
-/** 0 or a negative errno. */
+/** Run the ioctl @command. Returns 0 or a negative errno. */
 int dm_control_run(int fd, unsigned long command, struct dm_ioctl *request);
 
-/** dm_control_message - to the one target of a map. 0 or a negative errno; -EBUSY: suspended. */
+/**
+ * dm_control_message - send a message to the single target of a map (DM_TARGET_MSG).
+ *
+ * Returns 0 or a negative errno; -EBUSY if the map is suspended.
+ */
 int dm_control_message(int fd, const char *uuid, const char *text);
 
-/** dm_control_arm - the descriptor becomes readable with the next event after this call. */
+/** dm_control_arm - make @fd become readable at the next device-mapper event (DM_DEV_ARM_POLL). */
 int dm_control_arm(int fd);
 
-/** What the kernel says of a device. */
+/** State of a device-mapper device, as reported by the kernel. */
 struct device {
 	bool exists;
 	bool suspended;
@@ -47,39 +55,44 @@ struct device {
 };
 
 /**
- * dm_control_look - at one device, by its UUID, or by its name where @uuid is NULL.
+ * dm_control_status - get the state of one device (DM_DEV_STATUS).
+ * @uuid: selects the device; if NULL, @name selects it
  *
- * Returns 0, with ->exists false when there is none; or a negative errno in @fault.
+ * Returns 0, or the negative errno recorded in @fault. If there is no such device, the function
+ * returns 0 with ->exists false.
  */
 int dm_control_look(int fd, const char *uuid, const char *name, struct device *out,
 		    struct fault *fault);
 
-/** Its one multipath target. */
+/** The multipath target of a device. */
 struct dm_control_target {
-	bool is_multipath; /* and the only one */
+	bool is_multipath; /* the device has one target, of type multipath */
 	uint64_t size_sectors;
 	char text[DM_CONTROL_TEXT_MAX];
 };
 
-/** dm_control_target - also what it is given: a table, or the status of it. */
+/**
+ * dm_control_target - get the state of a device and the text of its target (DM_TABLE_STATUS).
+ * @table: true to read the table, false to read its status
+ */
 int dm_control_target(int fd, const char *uuid, bool table, struct device *out,
 		      struct dm_control_target *target, struct fault *fault);
 
-/** All devices at one moment; entries point into ->buffer, which the owner frees. */
+/** A snapshot of all device-mapper devices. Entries point into ->buffer, which the caller frees. */
 struct dm_control_list {
 	char *buffer;
 	size_t size;
-	size_t next; /* offset of the next entry; 0: there is none */
+	size_t next; /* offset of the next entry; 0 at the end */
 };
 
 struct dm_control_device {
 	dev_t device;
 	uint32_t event_nr;
 	const char *name;
-	const char *uuid; /* "": it has none, or that was not told */
-	bool uuid_told;   /* kernels before 5.13 do not */
+	const char *uuid; /* "" if it has none or none was reported */
+	bool uuid_told;   /* false with kernels before 5.13 */
 };
 
 int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault);
-/** False: that was all. */
+/** Get the next entry of @list. Returns false at the end. */
 bool dm_control_list_next(struct dm_control_list *list, struct dm_control_device *out);

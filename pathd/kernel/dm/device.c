@@ -10,12 +10,12 @@
 
 #include "base/cleanup.h"
 
-/* A flag that multipath's udev rules know: another table, same content. */
+/* This flag tells the multipath udev rules that the table changed but the content did not. */
 #define UDEV_RELOAD DM_SUBSYSTEM_UDEV_FLAG0
 
-/* ---- nodes, where no udev makes them ---- */
+/* ---- device nodes without udev ---- */
 
-/* Faults are told by whoever asked; libdevmapper would print them. */
+/* Discard libdevmapper's messages, which it would print. The callers report errors themselves. */
 __attribute__((format(printf, 5, 6))) static void say_nothing(int level, const char *file,
 							      int line, int number,
 							      const char *format, ...)
@@ -26,7 +26,7 @@ void device_start(void)
 {
 	dm_log_with_errno_init(say_nothing);
 	dm_udev_set_sync_support(0);
-	/* Names go to the kernel as they are. */
+	/* Pass names to the kernel unmodified. */
 	dm_set_name_mangling_mode(DM_STRING_MANGLING_NONE);
 }
 
@@ -35,7 +35,9 @@ static bool udev_runs(void)
 	return access("/run/udev/control", F_OK) == 0;
 }
 
-/* The node of a map of this name, as the kernel has the map or not. */
+/*
+ * Create or remove the node in /dev/mapper, depending on whether the kernel has a map of this name.
+ */
 static void update_node(const char *name)
 {
 	/* libdevmapper is not thread safe. */
@@ -53,9 +55,9 @@ static void update_node(const char *name)
 	pthread_mutex_unlock(&lock);
 }
 
-/* ---- commands ---- */
+/* ---- ioctls ---- */
 
-/* One that udev hears of; @flags: what its rules shall leave alone. */
+/* Run an ioctl that generates a uevent. @flags tells the udev rules what to skip. */
 static int run_for_udev(int fd, unsigned long command, struct dm_ioctl *request, uint32_t flags)
 {
 	flags |= DM_UDEV_PRIMARY_SOURCE_FLAG;
@@ -91,7 +93,10 @@ static int resume(int fd, const char *uuid, bool flush, uint32_t udev_flags)
 	struct dm_ioctl request;
 
 	dm_control_prepare(&request, sizeof(request), uuid);
-	/* Without DM_SUSPEND_FLAG it runs, after a moment's suspension if there is a new table. */
+	/*
+	 * Without DM_SUSPEND_FLAG this resumes the device, after a brief suspend if a new table is
+	 * loaded.
+	 */
 	request.flags = DM_SKIP_LOCKFS_FLAG | (flush ? 0 : DM_NOFLUSH_FLAG);
 	return run_for_udev(fd, DM_DEV_SUSPEND, &request, udev_flags);
 }
@@ -105,7 +110,7 @@ static int remove_device(int fd, const char *uuid, bool deferred)
 	return run_for_udev(fd, DM_DEV_REMOVE, &request, 0);
 }
 
-/* ---- what is asked for ---- */
+/* ---- public functions ---- */
 
 int device_create(int control_fd, const char *uuid, const char *name, const struct dm_table *table,
 		  const struct device_check *check, struct fault *fault)
@@ -139,7 +144,7 @@ int device_resume(int control_fd, const char *uuid, struct fault *fault)
 	return 0;
 }
 
-/* A table that was loaded and did not come into use. */
+/* Discard a table that was loaded but not activated, and resume the device if it is suspended. */
 static void drop_loaded(int control_fd, const char *uuid)
 {
 	struct dm_ioctl request;
@@ -192,7 +197,7 @@ int device_remove(int control_fd, const char *uuid, bool deferred, struct fault 
 	struct device device;
 	int result;
 
-	/* Its node is called like it. */
+	/* Get the name first; it is needed to remove the node. */
 	if (dm_control_look(control_fd, uuid, NULL, &device, fault) < 0)
 		return fault->code;
 	if (!device.exists)

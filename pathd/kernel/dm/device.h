@@ -1,44 +1,52 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Changes of one multipath device: create, load, rename, remove. May block for as long as a disk
- * keeps I/O, so that one disk must not keep the others waiting: called by several threads, each
- * for another device.
+ * Create, load, rename and remove a multipath device. These calls may block for as long as a disk
+ * delays I/O. Several threads therefore call them, each for a different device, so that one hung
+ * disk does not delay the other maps.
  *
- * Nodes and links below /dev/mapper are udev's work where udev runs; nobody here waits for it. Where
- * it does not, libdevmapper makes them.
- * Source: Linux include/uapi/linux/dm-ioctl.h; libdevmapper.h for what udev's rules are told.
+ * If udev is running, it creates the nodes and links in /dev/mapper, and these functions do not
+ * wait for it. Otherwise libdevmapper creates them.
+ * Source: Linux include/uapi/linux/dm-ioctl.h; libdevmapper.h for the flags passed to udev rules.
  */
 #pragma once
 
 #include "control.h"
 #include "table.h"
 
-/** device_start - before all others, by one thread. */
+/** device_start - initialize libdevmapper. Call it from one thread, before all other functions. */
 void device_start(void);
 
 /**
- * Are the disks of a new table those that were meant? Asked when the kernel holds them, so that
- * their numbers cannot become others' any more, and before any I/O reaches them.
+ * Callback that checks whether the disks of a new table are still the intended ones. It runs after
+ * the kernel has opened the disks, so their device numbers can no longer be reused, and before any
+ * I/O reaches them.
  */
 struct device_check {
 	bool (*fits)(void *owner);
 	void *owner;
 };
 
-/** -ESTALE: a disk did not fit; there is no device. */
+/**
+ * device_create - create a map, load @table and resume the map.
+ *
+ * Returns -ESTALE if @check rejects a disk; the map does not exist in that case.
+ */
 int device_create(int control_fd, const char *uuid, const char *name, const struct dm_table *table,
 		  const struct device_check *check, struct fault *fault);
 /**
- * device_load - another table, and the device runs again in every case.
- * @flush: I/O in flight ends first; for another size
- * @check: NULL: the table has no disks
+ * device_load - load a new table. The device is left running even if this fails.
+ * @flush: complete the I/O in flight first; used when the size changes
+ * @check: NULL if the table has no disks
  *
- * -ESTALE: a disk did not fit; the table is the one from before.
+ * Returns -ESTALE if @check rejects a disk; the previous table then stays in use.
  */
 int device_load(int control_fd, const char *uuid, const struct dm_table *table, bool flush,
 		const struct device_check *check, struct fault *fault);
-/** Run again what was left suspended. */
+/** Resume a device that was left suspended. */
 int device_resume(int control_fd, const char *uuid, struct fault *fault);
 int device_rename(int control_fd, const char *name, const char *new_name, struct fault *fault);
-/** @deferred: it goes with its last user. -EBUSY: it is open. */
+/**
+ * Remove a device. Returns -EBUSY if it is open.
+ * @deferred: if the device is open, let the kernel remove it on the last close
+ */
 int device_remove(int control_fd, const char *uuid, bool deferred, struct fault *fault);

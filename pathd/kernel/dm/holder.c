@@ -16,7 +16,7 @@
 
 #include "mounted.h"
 
-#define MAP_TEXT_SIZE 256 /* a name or a UUID: the device-mapper's have at most 129 bytes */
+#define MAP_TEXT_SIZE 256 /* device-mapper names and UUIDs have at most 129 bytes */
 
 static void dir_closep(DIR **dir)
 {
@@ -48,7 +48,7 @@ static bool first_holder(int at, char name[NAME_MAX + 1])
 	return false;
 }
 
-/* False: @holder is not the device-mapper's. */
+/* Read dm/@attribute of @holder from sysfs. Returns false if it is not a device-mapper device. */
 static bool read_of_map(const char *holder, const char *attribute, char text[MAP_TEXT_SIZE])
 {
 	char path[PATH_MAX];
@@ -57,7 +57,10 @@ static bool read_of_map(const char *holder, const char *attribute, char text[MAP
 	return text_file_line(AT_FDCWD, path, text, MAP_TEXT_SIZE) >= 0;
 }
 
-/* LVM hides a group whose unit has several disks and no map, unless it is told the disk. */
+/*
+ * Describe the holder in @text. The hint for LVM includes --devices, because LVM otherwise hides a
+ * volume group whose LUN has several disks and no map.
+ */
 static void name_holder(const char *name, const char *holder, char *text, size_t size)
 {
 	char map[MAP_TEXT_SIZE], uuid[MAP_TEXT_SIZE];
@@ -71,7 +74,7 @@ static void name_holder(const char *name, const char *holder, char *text, size_t
 		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);
 }
 
-/* @at: the folder of the disk or partition @name in sysfs. */
+/* @at is the sysfs directory of the disk or partition @name. */
 static bool is_held(int at, const char *name, dev_t device, char *text, size_t size)
 {
 	char holder[NAME_MAX + 1], more[300];
@@ -86,7 +89,7 @@ static bool is_held(int at, const char *name, dev_t device, char *text, size_t s
 	return true;
 }
 
-/* Their folders are in the disk's, and have its name and a number. */
+/* Each partition is a subdirectory of the disk in sysfs, named after the disk plus a number. */
 static bool is_partition_held(int at, const char *disk, char *text, size_t size)
 {
 	cleanup(dir_closep) DIR *dir = open_folder(at, ".");
@@ -109,7 +112,9 @@ static bool is_partition_held(int at, const char *disk, char *text, size_t size)
 	return false;
 }
 
-/* Its folder in sysfs, and its @name there, "sdb"; -1: it is gone. */
+/*
+ * Open the sysfs directory of @device and store its name ("sdb"). Returns -1 if it does not exist.
+ */
 static int open_device(dev_t device, char name[NAME_MAX + 1])
 {
 	char folder[64], place[PATH_MAX];
@@ -136,7 +141,10 @@ bool holder_find(dev_t device, char *text, size_t size)
 	return is_held(at, name, device, text, size) || is_partition_held(at, name, text, size);
 }
 
-/* The kernel refuses before it asks the disk; of one that does not answer nothing more is to be learned. */
+/*
+ * The kernel rejects the open with EBUSY before it accesses the disk. Skip disks that are not
+ * running, because an unresponsive disk would reveal nothing more.
+ */
 bool holder_keeps_out(dev_t device, char *text, size_t size)
 {
 	char name[NAME_MAX + 1], node[NAME_MAX + 8], state[32];
@@ -179,7 +187,7 @@ static DIR *open_holders(dev_t device)
 	return opendir(path);
 }
 
-/* Its name, "dm-0", until the next call; NULL: no more. */
+/* Return the name of the next dm holder ("dm-0"), valid until the next call, or NULL at the end. */
 static const char *next_map(DIR *holders, char uuid[MAP_TEXT_SIZE])
 {
 	const struct dirent *entry;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who uses a block device. Reads /sys and /proc; may block shortly. */
+/* Find out what is using a block device. Reads /sys and /proc, and may block briefly. */
 #pragma once
 
 #include <stdbool.h>
@@ -8,33 +8,42 @@
 #include <sys/types.h>
 
 /**
- * holder_find - why device-mapper cannot have the device, or cannot let it go.
- * @text: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)", "8:16 is gone"
+ * holder_find - find the reason why device-mapper cannot claim or release a device.
+ * @text: receives the reason: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)", "8:16 is
+ *   gone"
  *
- * False: nobody that can be seen.
+ * Returns false if no user is visible in /sys or /proc.
  */
 bool holder_find(dev_t device, char *text, size_t size);
 
 /**
- * holder_keeps_out - somebody has opened the disk for himself alone: where holder_find() sees nobody,
- * it may be mounted in another mount namespace. May wait for the disk.
+ * holder_is_exclusive - test with O_EXCL whether the disk is opened exclusively.
+ *
+ * This detects users that holder_find() cannot see, such as a mount in another mount namespace. May
+ * block on the disk.
  */
 bool holder_keeps_out(dev_t device, char *text, size_t size);
 
-/** holder_is_gone - nothing has the device's number. */
+/** holder_is_gone - return true if no block device has this device number. */
 bool holder_is_gone(dev_t device);
 
 /**
- * holder_is_other - the device's number is that of another disk now.
- * @sequence: of the disk that is meant (diskseq in sysfs, from Linux 5.15 on); 0: cannot be told
+ * holder_is_other_disk - return true if the device number now belongs to a different disk.
+ * @sequence: diskseq of the intended disk (in sysfs since Linux 5.15); if it is 0 (unknown), the
+ *   function returns false
  */
 bool holder_is_other(dev_t device, uint64_t sequence);
 
 /**
- * holder_visit_maps - the UUIDs of the device-mapper's devices that use this one; "" of one that has none.
+ * holder_visit_maps - call @visit with the UUID of each device-mapper device that holds @device.
+ *
+ * The UUID is "" for a holder that has none.
  */
 void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner);
 
-/** holder_find_map - the first of these that @fits. @text: as of holder_find(); not touched when none does */
+/**
+ * holder_find_map - find the first device-mapper holder of @device whose UUID @matches accepts.
+ * @text: as in holder_find(); unchanged if no holder matches
+ */
 bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
 		     size_t size);

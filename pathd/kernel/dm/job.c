@@ -72,14 +72,14 @@ static int read_map(struct job *job)
 	return 0;
 }
 
-/* ---- making it be as wanted ---- */
+/* ---- applying the desired table ---- */
 
 static bool names(const struct dm_table *table, dev_t device)
 {
 	return table && dm_table_find(table, device);
 }
 
-/* Only the first @count paths stay, and groups that lost all theirs go. */
+/* Keep only the first @count paths, and renumber the groups to drop those that became empty. */
 static void shorten(struct dm_table *table, size_t count)
 {
 	if (count == table->path_count)
@@ -97,7 +97,9 @@ static void shorten(struct dm_table *table, size_t count)
 	table->current = dm_table_best_group(table);
 }
 
-/* The kernel starts all paths of a new table; of these nobody knows which unit answers. */
+/*
+ * Omit unverified paths: they may reach another LUN, and the kernel activates all paths on a load.
+ */
 static void leave_out_unproven(struct dm_table *table)
 {
 	size_t kept = 0;
@@ -119,14 +121,17 @@ static bool is_gone(const struct dm_table_path *path, char *why, size_t size)
 	return holder_is_gone(path->device);
 }
 
-/* The disk that was meant is gone, and its number was given to the next one. */
+/* The intended disk was removed, and another disk has reused its device number. */
 static bool is_other(const struct dm_table_path *path, char *why, size_t size)
 {
 	snprintf(why, size, "%u:%u is another disk now", major(path->device), minor(path->device));
 	return holder_is_other(path->device, path->sequence);
 }
 
-/* @present: the map's own table, of which nothing goes; or NULL. Returns whether any went. */
+/*
+ * Remove the paths for which @should_skip returns true from the requested table. Paths that are in
+ * @present (the map's current table, or NULL) are always kept. Returns true if any was removed.
+ */
 static bool leave_out(struct job *job, const struct dm_table *present,
 		      bool (*goes)(const struct dm_table_path *path, char *why, size_t size))
 {
@@ -194,7 +199,7 @@ static int load_once(struct job *job, const struct dm_table *present)
 		device_load(job->control_fd, job->request.uuid, table,
 			    present && present->size_sectors != table->size_sectors, &check,
 			    &result->fault);
-	/* Those that did not fit are out of the table. */
+	/* The check removed the disks that had been replaced from the table. Retry without them. */
 	if (table->path_count < count)
 		return table->path_count > 0 ? load_once(job, present) : tell_no_path(job);
 	if (result->fault.code < 0)
@@ -211,8 +216,9 @@ static bool is_map(void *owner, const char *uuid)
 }
 
 /*
- * A map of before that could be ours has another name for the unit than we do where units have no worldwide
- * one. Then its own disks tell that it is the same, once their sessions are ours.
+ * Return the hint for a disk that is in use. If a LUN has no worldwide unique identifier, a
+ * pre-existing map that pathd could adopt has a different WWID for it than pathd uses. Once pathd
+ * has adopted the sessions, the disks of that map show that it is the same LUN.
  */
 static const char *remedy(dev_t device)
 {
@@ -235,8 +241,9 @@ static bool is_stranger(void *owner, const char *uuid)
 }
 
 /*
- * The kernel refuses a disk that is in use, but not for LVM or LUKS on the whole of it: to the kernel all
- * devices of the device-mapper are one holder.
+ * Return true if a path that is not in @present is held by a dm device other than a multipath map.
+ * The kernel rejects a disk that is in use, but not if LVM or LUKS uses the whole disk, because it
+ * treats all device-mapper devices as a single holder.
  */
 static bool meets_stranger(const struct dm_table *table, const struct dm_table *present)
 {
@@ -250,8 +257,10 @@ static bool meets_stranger(const struct dm_table *table, const struct dm_table *
 }
 
 /*
- * What somebody uses as it is, is left out. A new map is not made of the others then: the same data
- * would have two users that do not know of each other. Returns 1 if any was left out.
+ * Skip the disks that are gone or are used directly. If a disk is used directly, do not create a
+ * new map from the remaining disks: the same data would have two uncoordinated users.
+ * Returns 1 if a disk was skipped, 0 if none was, or a negative errno if the map must not be
+ * created.
  */
 static int leave_out_held(struct job *job, const struct dm_table *present)
 {
@@ -267,7 +276,10 @@ static int leave_out_held(struct job *job, const struct dm_table *present)
 	return 1;
 }
 
-/* Where nobody is suspected no disk is opened time and again: whoever wants it just then would fail. */
+/*
+ * Periodic checks try the O_EXCL open only if a user was found before. Otherwise the repeated opens
+ * could make another program's exclusive open fail.
+ */
 static bool is_used(const struct job *job, dev_t device, char *why, size_t size)
 {
 	return !holder_is_gone(device) &&
@@ -277,9 +289,9 @@ static bool is_used(const struct job *job, dev_t device, char *why, size_t size)
 }
 
 /*
- * Somebody may use the unit through a disk that the table does not name, so that the kernel would not
- * refuse it; nor does it refuse LVM or LUKS on one that the table has. A map that is there goes on: it has
- * its users already.
+ * Check for users of the LUN that bypass the map. The kernel does not detect a user of a disk that
+ * is not in the table, nor LVM or LUKS on a disk that is. Such a user prevents the creation of a
+ * map. An existing map keeps working, because it already has users of its own.
  */
 static int look_at_others(struct job *job, const struct dm_table *present)
 {
@@ -316,7 +328,7 @@ static void run_status(struct job *job)
 		look_at_others(job, result->table);
 }
 
-/* @present: the kernel's table, or NULL. */
+/* @present is the kernel's current table, or NULL. */
 static int load(struct job *job, const struct dm_table *present)
 {
 	struct job_result *result = &job->result;
@@ -332,7 +344,7 @@ static int load(struct job *job, const struct dm_table *present)
 		leave_out(job, NULL, is_other);
 	if ((job->request.cautious || meets_stranger(table, present)) && leave_out_held(job, present) < 0)
 		return result->fault.code;
-	/* What is left may be what is there. */
+	/* Without the skipped paths, the table may equal the current one. */
 	dm_change_find(table, present, &change);
 	if (change.load == DM_LOAD_NONE)
 		return 0;
@@ -395,7 +407,10 @@ static void run_apply(struct job *job)
 	dm_change_find(job->request.table, present, &change);
 	if (change.load != DM_LOAD_NONE && load(job, present) < 0)
 		goto read;
-	/* In the same step: until then the kernel takes every path of a new table as good. */
+	/*
+	 * Fail the inactive paths in the same job: the kernel treats every path of a new table as
+	 * active.
+	 */
 	if (result->loaded) {
 		dm_change_after_load(job->request.table, &change);
 		send_messages(job, &change);
@@ -404,7 +419,9 @@ read:
 	if (result->fault.code == 0) {
 		read_map(job);
 	} else {
-		/* What is there counts, whatever became of the wish. */
+		/*
+		 * Report the actual state of the map even if the change failed, and keep the error.
+		 */
 		const struct fault fault = result->fault;
 
 		read_map(job);
@@ -416,7 +433,7 @@ read:
 
 /* ---- removal ---- */
 
-/* The partitions' maps hold the map, and count as one opener each. */
+/* Each partition map holds the map open and adds one to its open count. */
 static bool map_in_use(struct job *job, const struct partitions *partitions)
 {
 	const struct device *device = &job->result.device;
@@ -432,7 +449,7 @@ static bool map_in_use(struct job *job, const struct partitions *partitions)
 	return true;
 }
 
-/* Nothing of it reaches a disk any more; it goes with its last user. */
+/* Load an empty table so that no more I/O reaches a disk, and remove the map on its last close. */
 static int end_by_force(struct job *job)
 {
 	const struct dm_table *present = job->result.table;
@@ -462,7 +479,7 @@ static int remove_map(struct job *job)
 	    (partitions_in_use(&partitions, job->control_fd, &result->fault) ||
 	     map_in_use(job, &partitions)))
 		return result->fault.code;
-	/* What waits for a path in the map would keep it for ever. */
+	/* I/O that is queued for lack of a path would block the removal indefinitely. */
 	dm_control_message(job->control_fd, job->request.uuid, "fail_if_no_path");
 	if (partitions_remove(&partitions, job->control_fd, job->request.force, &result->fault) < 0)
 		return result->fault.code;
@@ -490,7 +507,7 @@ static void run_remove(struct job *job)
 	remove_map(job);
 	if (result->fault.code == 0)
 		return;
-	/* As it was: running, and queueing if it did. */
+	/* The removal failed. Resume the map, and turn queueing back on if it was on before. */
 	fault = result->fault;
 	if (result->table && result->table->queue)
 		dm_control_message(job->control_fd, job->request.uuid, "queue_if_no_path");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What is done for one map, or for the list of all, outside the loop: input from the loop, run in
- * the executor's thread (changes, which may block) or the reader's, output for the loop.
+ * Device-mapper jobs that run outside the event loop, for one map or for the list of all maps. The
+ * loop fills in the request and reads the result. Changes, which may block, run in the executor
+ * pool; reads run in the reader pool.
  */
 #pragma once
 
@@ -14,62 +15,65 @@
 #define JOB_LEFT_OUT_MAX POLICY_PATHS_MAX
 
 enum job_kind {
-	JOB_LIST,   /* all devices */
-	JOB_STATUS, /* read the map */
-	JOB_APPLY,  /* make the map be as wanted; then as STATUS */
+	JOB_LIST,   /* list all devices */
+	JOB_STATUS, /* read the map's table and status */
+	JOB_APPLY,  /* apply the desired table, then read as JOB_STATUS does */
 	JOB_REMOVE,
 };
 
-/** What was asked of the executor. */
+/** Input of a job. */
 struct job_request {
 	char uuid[DM_UUID_MAX];
 	char name[DM_NAME_MAX];
-	struct dm_table *table; /* APPLY: wanted; STATUS: read before, or NULL */
-	dev_t *others;          /* disks that show the unit, and are no paths */
+	struct dm_table *table; /* APPLY: desired; STATUS: previously read, or NULL */
+	dev_t *others;          /* disks of the same LUN that are not paths of the map */
 	size_t other_count;
-	bool shared;            /* a map may have users of these beside it */
+	bool shared;            /* create the map even if such disks are in use */
 	bool force;             /* REMOVE */
-	bool cautious;          /* APPLY: leave out at once what somebody else holds */
-	bool with_stats;        /* STATUS, */
-	bool with_others;       /* and who uses the unit beside the map; */
-	bool suspects;          /* somebody did so before */
+	bool cautious;          /* APPLY: skip disks held by other users before loading */
+	bool with_stats;        /* STATUS: also read the I/O counters */
+	bool with_others;       /* STATUS: also check for users that bypass the map */
+	bool suspects;          /* STATUS: the previous check found such a user */
 };
 
-/** What it found. */
+/** Output of a job. */
 struct job_result {
-	struct fault fault;        /* ->code 0: it worked, perhaps without some paths */
-	struct device device;      /* as it is now */
-	struct dm_table *table;    /* with its status; NULL: none that can be read */
-	uint32_t users;            /* open count, where partitions do not count but their users do */
+	struct fault fault;        /* ->code 0: success, possibly with skipped paths */
+	struct device device;      /* state after the job */
+	struct dm_table *table;    /* including its status; NULL if none is readable */
+	uint32_t users;            /* open count, with each partition replaced by its users */
 	bool loaded;               /* APPLY: a table was created or loaded */
-	bool created;              /* APPLY: the first of these */
-	size_t left_out;           /* APPLY: paths that somebody else holds, or that are gone */
-	struct fault trouble;      /* APPLY: why one of these */
-	struct fault shared;       /* who uses the unit beside the map; ->code 0: nobody, */
-	bool looked;               /* if this is set */
+	bool created;              /* APPLY: the device was newly created */
+	size_t left_out;           /* APPLY: number of paths skipped as in use or gone */
+	struct fault trouble;      /* APPLY: the reason for one of the skipped paths */
+	struct fault shared;       /* user of the LUN that bypasses the map; ->code 0: none */
+	bool looked;               /* ->shared is valid */
 	struct dm_control_list list;  /* LIST */
-	struct block_stats stats;  /* with_stats: of the map; then of each path of ->table */
+	/* Set with with_stats: the counters of the map, and of each path of ->table. */
+	struct block_stats stats;
 	struct block_stats *path_stats;
 };
 
 struct job {
-	struct pool_job pool; /* done and owner are the loop's */
+	struct pool_job pool; /* the loop sets pool.done and ->owner */
 	void *owner;
-	uint32_t handle;      /* of the map */
+	uint32_t handle;      /* handle of the map */
 	bool tells_users;
-	uint32_t messages;    /* what the map had been sent when it was asked */
-	bool quiet;           /* and all of these were answered */
+	uint32_t messages;    /* messages sent to the map when the job was created */
+	bool quiet;           /* all of those messages had completed by then */
 	enum job_kind kind;
 	int control_fd;
 	struct job_request request;
 	struct job_result result;
 };
 
-/** NULL: no memory. The owner fills ->request, ->pool.done. */
+/** Allocate a job. The caller fills in ->request and ->pool.done. Returns NULL if out of memory. */
 struct job *dm_job_new(enum job_kind kind, int control_fd);
 void dm_job_free(struct job *job);
-/** NULL: there are none, or no memory. */
+/** Duplicate an array of device numbers. Returns NULL if @count is 0 or if out of memory. */
 dev_t *dm_copy_devices(const dev_t *devices, size_t count);
 
-/** The pool's run(); also called directly before there are threads. */
+/**
+ * Execute a job. This is the pool's run() callback; it may be called directly before threads exist.
+ */
 void dm_job_run(struct pool_job *pool_job);

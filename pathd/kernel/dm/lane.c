@@ -15,9 +15,9 @@
 
 #include "control.h"
 
-#define PAUSE_FIRST_MS 1 /* of a map that is suspended, which a load does for a moment */
+#define PAUSE_FIRST_MS 1 /* first retry delay for a suspended map; a load suspends it briefly */
 #define PAUSE_MAX_MS 64
-#define TRIES_MAX 200 /* 12 s: what is suspended that long was suspended by somebody else */
+#define TRIES_MAX 200 /* about 12 s; a longer suspension is caused by another program */
 
 struct letter {
 	struct list node;
@@ -34,14 +34,14 @@ struct lane {
 	void *owner;
 	sd_event_source *source;
 	int control_fd;
-	int done_fd; /* eventfd: there are finished ones */
+	int done_fd; /* eventfd; signals that ->finished is not empty */
 	bool running;
 	pthread_t thread;
 
-	pthread_mutex_t lock; /* of all below */
+	pthread_mutex_t lock; /* protects all fields below */
 	pthread_cond_t changed;
-	struct list waiting;  /* in the order of posting */
-	struct list paused;   /* of maps that were suspended, in the order of posting */
+	struct list waiting;  /* in the order posted */
+	struct list paused;   /* messages for suspended maps, in the order posted */
 	struct list finished;
 	bool ending;
 };
@@ -54,7 +54,9 @@ static uint64_t now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/* Does an earlier one to this map wait for it to run again? Its own pause is over then, too. */
+/*
+ * Return the first paused message for the same map, or NULL. Its retry time applies to all of them.
+ */
 static struct letter *earlier_of(struct lane *lane, const struct letter *letter)
 {
 	struct letter *other;
@@ -65,7 +67,10 @@ static struct letter *earlier_of(struct lane *lane, const struct letter *letter)
 	return NULL;
 }
 
-/* The next that may be sent; else NULL, and @wake_ms when there may be one (0: when posted). */
+/*
+ * Return the next message that may be sent. If there is none, return NULL and set @wake_ms to the
+ * next retry time, or to 0 to wait for a new message.
+ */
 static struct letter *next_letter(struct lane *lane, uint64_t *wake_ms)
 {
 	const uint64_t now = now_ms();
@@ -103,7 +108,7 @@ static void wait_until(struct lane *lane, uint64_t wake_ms)
 		pthread_cond_timedwait(&lane->changed, &lane->lock, &at);
 }
 
-/* With the lock held. It stays before the others of its map. */
+/* Schedule a retry, ahead of the other messages for the same map. The caller holds the lock. */
 static void pause_letter(struct lane *lane, struct letter *letter)
 {
 	const unsigned int shift = letter->tries < 6 ? letter->tries : 6;
@@ -140,7 +145,7 @@ static void send_letter(struct lane *lane, struct letter *letter)
 		finish(lane, letter, result);
 }
 
-/* It runs in real time as this thread does. */
+/* The loop thread has real-time priority like this one, so it runs only if this thread yields. */
 static void let_loop_run(struct lane *lane)
 {
 	pthread_mutex_unlock(&lane->lock);

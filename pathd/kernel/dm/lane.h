@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The message lane: a thread with a descriptor of its own that does nothing but send messages to
- * maps, so that failing a path never waits behind a table load. Messages of one map keep their
- * order; one that meets a suspended map is tried again, and those behind it wait.
+ * The message thread sends device-mapper messages to maps and does nothing else. It has its own
+ * control descriptor, so failing a path never waits behind a table load. The messages for one map
+ * stay in order. If the map is suspended, the thread retries the message, and later messages for
+ * that map wait.
  */
 #pragma once
 
@@ -11,16 +12,23 @@
 struct lane;
 struct sd_event;
 
-/** In the loop: @handle is the poster's, @result is 0 or what the kernel answered in the end. */
+/**
+ * Completion callback; runs in the event loop. @handle is the value passed to
+ * message_thread_post(), and @result is 0 or the error that the kernel returned for the last
+ * attempt.
+ */
 typedef void (*lane_done)(void *owner, uint32_t handle, const struct dm_message *message,
 			  int result);
 
 int lane_new(struct sd_event *event, lane_done done, void *owner, struct lane **out,
 	     struct fault *fault);
 
-/** Loop thread; never blocks. Returns 0 or -ENOMEM; then done() is not called. */
+/**
+ * Queue a message. Call from the loop thread; never blocks. Returns 0 or -ENOMEM. On failure,
+ * done() is not called.
+ */
 int lane_post(struct lane *lane, uint32_t handle, const char *uuid,
 	      const struct dm_message *message);
 
-/** What was not sent is dropped; done() is called no more. NULL is allowed. */
+/** Stop the thread and drop all unsent messages without calling done(). Accepts NULL. */
 void lane_free(struct lane *lane);

@@ -164,7 +164,7 @@ void dm_map_unlist(struct dm_map *map)
 	list_remove(&map->by_device);
 }
 
-/* A job that is still under way finds that its map is gone. */
+/* A job that is still in flight is safe: on completion, the lookup of its map's handle fails. */
 void dm_map_free(struct dm_map *map)
 {
 	if (!map)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What is asked of executor and reader for a map, and what is learned from their answers. */
+/* Submit the jobs of a map to the executor and reader pools, and process their results. */
 #include "map.h"
 
 #include <errno.h>
@@ -9,12 +9,13 @@
 #include "manager/timer.h"
 
 #define RETRY_FIRST_MS 100
-#define RETRY_MAX_MS UINT64_C(10000) /* somebody who holds a disk is looked for that often: our limit */
+/* Our own limit: how often to recheck a disk that another user holds. */
+#define RETRY_MAX_MS UINT64_C(10000)
 
-#define OPEN_AGAIN_MS 50   /* udev opens what is new for a moment */
+#define OPEN_AGAIN_MS 50   /* retry of a removal: udev briefly opens new devices */
 #define OPEN_FOR_MS 1000
 
-/* ---- what was seen ---- */
+/* ---- processing the state read from the kernel ---- */
 
 static void note_failures(struct dm_map *map, const struct dm_table *before,
 			  const struct dm_table *now)
@@ -54,7 +55,7 @@ static void take_stats(struct dm_map *map, const struct job_result *result)
 	map->work.want_stats = false;
 }
 
-/* @before: which paths were good as far as was known; NULL: nothing was known */
+/* Store the result of a job. @before shows which paths were believed active; NULL if unknown. */
 static void take_seen(struct dm_map *map, struct job *job, const struct dm_table *before)
 {
 	struct job_result *result = &job->result;
@@ -67,7 +68,9 @@ static void take_seen(struct dm_map *map, struct job *job, const struct dm_table
 	}
 	map->kernel.users = result->users;
 	take_stats(map, result);
-	/* What a new table shows replaces what was known, whatever was sent meanwhile. */
+	/*
+	 * A newly loaded table replaces the cached one, even if messages were sent in the meantime.
+	 */
 	if ((trusted || result->loaded) && before && result->table)
 		note_failures(map, before, result->table);
 	if (trusted || !result->table || !map->kernel.table || result->loaded) {
@@ -93,7 +96,7 @@ static void note_shared(struct dm_map *map, const struct job_result *result)
 	news_add(map);
 }
 
-/* ---- asking ---- */
+/* ---- submitting jobs ---- */
 
 static struct job *new_job(struct dm_map *map, enum job_kind kind,
 			   void (*done)(struct pool_job *job))
@@ -119,7 +122,7 @@ static void start(struct dm_map *map, struct pool *pool, struct job *job)
 	pool_submit(pool, &job->pool);
 }
 
-/* The map that asked, which waits no more; NULL: it is gone. */
+/* Detach @job from its map and return the map. Returns NULL if the result must be ignored. */
 static struct dm_map *map_of(struct job *job)
 {
 	const struct dm_maps *maps = job->owner;
@@ -166,7 +169,10 @@ static struct dm_table *copy_table(const struct dm_table *table)
 	return copy;
 }
 
-/* While paths are left out the next load tells more. */
+/*
+ * Request a check for users that bypass the map. Skip it while paths are being skipped, because the
+ * next load attempt gives more information.
+ */
 static void ask_for_others(struct dm_map *map, struct job_request *request)
 {
 	request->shared = map->wish.shared;
@@ -193,7 +199,10 @@ void dm_map_start_status(struct dm_map *map)
 	map->work.tell_users = false;
 	map->work.stale = false;
 	ask_for_others(map, &job->request);
-	/* A suspect's disk may be opened, which may take long. */
+	/*
+	 * After a user was found, the job may open its disk, which can block. Use the executor
+	 * then.
+	 */
 	start(map, job->request.suspects ? map->maps->executor : map->maps->reader, job);
 }
 
@@ -221,7 +230,10 @@ static void on_applied(struct pool_job *pool_job)
 	if (!map)
 		return;
 	free(take(map->work.loading));
-	/* Of a new table it is known which paths were good; what was there before counts as it is. */
+	/*
+	 * After a load, compare with the path states that were loaded; otherwise with the cached
+	 * table.
+	 */
 	take_seen(map, job, job->result.loaded ? job->request.table : map->kernel.table);
 	if (job->result.loaded) {
 		map->news.loaded = true;

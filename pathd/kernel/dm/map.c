@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* From what is wanted and what was seen to what is done next. */
+/* Reconcile one map: compare the desired state with the kernel's and start the next operation. */
 #include "map.h"
 
 #include <errno.h>
@@ -8,23 +8,26 @@
 #include "base/cleanup.h"
 #include "manager/timer.h"
 
-/* Paths of a unit that come together are one table: our limits. */
-#define QUIET_MS 30       /* nothing was published for so long */
-#define GATHER_MAX_MS 200 /* and no more than this after the first */
-#define USERS_LOOK_MS 2000 /* of a map that is kept for them, or has some beside it */
+/* Paths of a LUN that appear together are loaded in one table. These are our own limits. */
+#define QUIET_MS 30       /* load when nothing was published for this long, */
+#define GATHER_MAX_MS 200 /* but at most this long after the first change */
+/*
+ * Poll interval for a map that is kept only for its users, or whose LUN has users that bypass it.
+ */
+#define USERS_LOOK_MS 2000
 
 uint64_t dm_maps_now_ms(const struct dm_maps *maps)
 {
 	return loop_now_ms(maps->event);
 }
 
-/* Nothing but what cannot wait is done to a map that was there before. */
+/* A pre-existing map gets only urgent changes until it is published and the hold is released. */
 static bool is_locked(const struct dm_map *map)
 {
 	return map->kernel.locked && (map->maps->held || !map->wish.name);
 }
 
-/* ---- without a path ---- */
+/* ---- no usable path ---- */
 
 static bool has_active(const struct dm_table *table)
 {
@@ -34,7 +37,7 @@ static bool has_active(const struct dm_table *table)
 	return false;
 }
 
-/* Of a locked map nobody knows yet which paths are good: there the kernel's word counts. */
+/* The paths of a locked map are not verified yet, so use the path states from the kernel. */
 static bool has_path(const struct dm_map *map)
 {
 	if (is_locked(map))
@@ -50,7 +53,7 @@ static void set_alarm(struct dm_map *map)
 	const struct dm_map_wish *wish = &map->wish;
 	struct dm_map_outage *outage = &map->outage;
 	uint64_t at_ms = outage->since_ms;
-	/* The table of a locked map is not changed, so its queueing must end this way. */
+	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
 	bool timed = wish->no_path == PLANE_NO_PATH_FAIL && is_locked(map);
 
 	if (wish->no_path == PLANE_NO_PATH_TIMEOUT) {
@@ -82,7 +85,7 @@ static void follow_outage(struct dm_map *map)
 		map->news.starved = true;
 		news_add(map);
 	}
-	/* The time of an outage that began before this daemon is over already. */
+	/* The map no longer queues, so the timeout expired before this daemon started. */
 	if (starved && !outage->expired && is_locked(map) && map->kernel.table &&
 	    !map->kernel.table->queue && map->wish.no_path == PLANE_NO_PATH_TIMEOUT)
 		note_expired(map);
@@ -120,7 +123,9 @@ void dm_map_queue_again(struct dm_map *map)
 	send_message(map, &(struct dm_message){ .kind = DM_MESSAGE_QUEUE });
 }
 
-/* A map whose paths are not all known yet: only what is known to be dead, or good. */
+/*
+ * Not all paths of a locked map are known yet. Only fail withdrawn paths and reinstate usable ones.
+ */
 static bool may_send(const struct dm_map *map, const struct dm_message *message)
 {
 	const struct dm_map_path *path;
@@ -133,7 +138,7 @@ static bool may_send(const struct dm_map *map, const struct dm_message *message)
 	return message->kind == DM_MESSAGE_REINSTATE || (path && path->withdrawn);
 }
 
-/* Once for each time that it is due: whoever disagrees is not fought. */
+/* Send switch_group only once per change, to avoid fighting another program that switches back. */
 static bool switches_again(struct dm_map *map, const struct dm_message *message)
 {
 	if (message->kind != DM_MESSAGE_SWITCH)
@@ -170,14 +175,17 @@ void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *me
 	if (!map)
 		return;
 	map->work.answers++;
-	/* Not in the table any more, no such map, suspended for long: look what there is. */
+	/*
+	 * The path is no longer in the table, or the map is gone or stayed suspended. Reread the
+	 * state.
+	 */
 	if (result < 0)
 		map->work.stale = true;
 	if (map->work.stale && map->work.answers == map->work.messages)
 		dm_map_update(map);
 }
 
-/* ---- what is due ---- */
+/* ---- scheduling jobs ---- */
 
 static bool must_load(const struct dm_map *map, const struct dm_change *change)
 {
@@ -185,7 +193,7 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 
 	if (is_locked(map))
 		return false;
-	/* Nobody shall open a map before something is behind it. */
+	/* Do not create a map that programs could open before it has a usable path. */
 	if (!kernel->device.exists)
 		return has_path(map);
 	if (map->wish.holds_io && has_active(kernel->table))
@@ -193,7 +201,7 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->wish.name) != 0;
 }
 
-/* Paths that are being verified, and for which there will be another table. */
+/* Return true if paths are still being verified that will need another table load. */
 static bool expects_paths(const struct dm_map *map)
 {
 	for (size_t i = 0; i < map->wish.path_count; i++)
@@ -211,7 +219,10 @@ static uint64_t due_ms(struct dm_map *map)
 	if (work->first_ms == 0)
 		work->first_ms = dm_maps_now_ms(map->maps);
 	due = work->first_ms + GATHER_MAX_MS;
-	/* They are worth waiting for as long as no I/O does. */
+	/*
+	 * Wait the full time for such paths only if the map has an active path, so that no I/O
+	 * waits.
+	 */
 	if (!has_active(map->kernel.table) || !expects_paths(map))
 		due = MIN_OF(work->last_ms + QUIET_MS, due);
 	if (work->urgent)
@@ -232,13 +243,13 @@ static void start_load(struct dm_map *map)
 	dm_map_start_apply(map);
 }
 
-/* Kept for its users: nobody tells when the last one closes it. */
+/* The map is kept only for its users. It must be polled, because the last close has no event. */
 static bool waits_for_users(const struct dm_map *map)
 {
 	return map->wish.name && map->wish.path_count == 0 && map->kernel.device.exists;
 }
 
-/* Nor when somebody ends to use another disk of the unit. */
+/* Another disk of the LUN is in use. This must be polled too, because its release has no event. */
 static bool is_shared(const struct dm_map *map)
 {
 	return map->kernel.shared.code < 0 && map->kernel.device.exists;
@@ -284,7 +295,7 @@ void dm_map_update(struct dm_map *map)
 		follow_outage(map);
 	want = dm_map_wish_table(map);
 	if (!want)
-		return; /* no memory: the next event tries again */
+		return; /* out of memory; the next event retries */
 	dm_change_find(want, map->kernel.table, &change);
 	if (map->kernel.table && !map->removal.wanted)
 		send_messages(map, &change);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Inside the maps: one object for each published map, which compares what is wanted with what
- * the kernel was last seen to have, sends messages for what messages can do, and has the executor
- * load what they cannot. All of it belongs to the loop thread.
+ * Internals of the dm-multipath reconciler. Each map object compares the desired state, as
+ * published with dm_maps_publish(), with the last known state in the kernel. It sends messages for
+ * the changes that messages can make, and has the executor pool load a table for the rest. A
+ * "pre-existing" map is one that the kernel already had at dm_maps_open(). Only the loop thread may
+ * access these structures.
  */
 #pragma once
 
@@ -17,19 +19,22 @@
 
 #define DM_MAPS_BUCKETS 1024
 
-/** A path as published, and what the kernel did with it. */
+/** A path as it was published, and what has happened to it since. */
 struct dm_map_path {
 	struct dm_maps_path published;
-	bool failed;    /* by the kernel; until it is admitted anew */
-	bool withdrawn; /* by dm_maps_fail_devices(); until it is published as usable */
-	bool tell;      /* path_failed() is due */
+	bool failed;    /* failed by the kernel; cleared when published.admission changes */
+	bool withdrawn; /* failed by dm_maps_fail_devices(); cleared when published as usable */
+	bool tell;      /* path_failed() callback is pending */
 	uint64_t fail_count;
 	struct block_stats stats;
 };
 
-/** What was published; of a map that was only found, what is expected of it. */
+/**
+ * The desired state of a map. For a pre-existing map that is not published yet, only the no-path
+ * policy from dm_maps_expect() is set.
+ */
 struct dm_map_wish {
-	char *name; /* NULL: not published yet */
+	char *name; /* NULL if not published yet */
 	uint64_t size_sectors;
 	bool read_only;
 	const struct policy_ops *policy;
@@ -37,48 +42,48 @@ struct dm_map_wish {
 	uint32_t no_path_timeout_ms;
 	struct dm_map_path *paths;
 	size_t path_count;
-	dev_t *others; /* disks of the unit that are no paths */
+	dev_t *others; /* disks of the same LUN that are not paths of the map */
 	size_t other_count;
 	bool shared;
 	bool holds_io;
 };
 
-/** What the kernel has, as last seen, and as messages changed it since. */
+/** The state in the kernel as last read, updated for the messages that were sent since. */
 struct dm_map_kernel {
 	struct device device;
-	struct dm_table *table; /* NULL: no map, or a table that cannot be read */
-	uint64_t making_ms; /* since then we make the device; 0: it was there before */
+	struct dm_table *table; /* NULL if there is no map or its table is unreadable */
+	uint64_t making_ms; /* when pathd began to create the device; 0 if pre-existing */
 	uint32_t users;
-	struct fault shared; /* who uses the unit beside the map; ->code 0: nobody */
-	bool locked;         /* it was there before; dm_maps_hold() decides */
-	bool given_up;       /* its sessions were ended before it was published */
-	char found_name[DM_NAME_MAX]; /* when it was found; "": it was made by us */
-	bool listed; /* when all devices were listed last */
+	struct fault shared; /* user of the LUN that bypasses the map; ->code 0: none */
+	bool locked;         /* pre-existing: no table changes while dm_maps_hold() applies */
+	bool given_up;       /* its sessions were logged out before it was published */
+	char found_name[DM_NAME_MAX]; /* name at startup; "" if this daemon created it */
+	bool listed; /* present in the latest list of all devices */
 	struct block_stats stats;
 	uint64_t stats_at_ms;
 };
 
-/** What is under way. */
+/** Operations that are in flight or pending. */
 struct dm_map_work {
-	struct job *job;      /* of the executor; NULL: none */
-	struct dm_table *loading; /* what that brings to the kernel; or NULL */
+	struct job *job;      /* job in flight, or NULL */
+	struct dm_table *loading; /* table that the job is loading, or NULL */
 	sd_event_source *timer;
-	uint32_t messages;    /* sent */
-	uint32_t answers;     /* to them */
-	uint32_t switched_to; /* the group last asked for; 0: none since the last change */
-	uint64_t first_ms;    /* the table is to be changed since then; 0: it is not */
-	uint64_t last_ms;     /* last published */
-	uint64_t retry_ms;    /* not loaded before */
+	uint32_t messages;    /* number of messages sent */
+	uint32_t answers;     /* number of messages completed */
+	uint32_t switched_to; /* last group sent in switch_group; 0 if none since the last change */
+	uint64_t first_ms;    /* when a table load became necessary; 0 if none is pending */
+	uint64_t last_ms;     /* when the last change was published */
+	uint64_t retry_ms;    /* earliest time for the next load */
 	unsigned int failures;
-	bool urgent;          /* nothing more is waited for */
-	bool stale;           /* its status must be read, */
-	bool reread;          /* its table too, */
-	bool tell_users;      /* and its users be told */
+	bool urgent;          /* load without waiting for further changes */
+	bool stale;           /* the status must be read again */
+	bool reread;          /* the table must be read again as well */
+	bool tell_users;      /* call users() after the next status read */
 	bool want_stats;
-	bool want_others;     /* who uses the unit beside the map? */
+	bool want_others;     /* check for users of the LUN that bypass the map */
 };
 
-/** While it has no path. */
+/** State of a period without a usable path. */
 struct dm_map_outage {
 	bool starved;
 	bool expired;
@@ -86,19 +91,19 @@ struct dm_map_outage {
 	struct no_path_alarm *alarm;
 };
 
-/** dm_maps_remove(). */
+/** State of a removal that dm_maps_remove() requested. */
 struct dm_map_removal {
 	bool wanted;
 	bool force;
-	bool superseded; /* there is a new map of this identity */
-	uint64_t retry_ms;   /* not tried before */
-	uint64_t give_up_ms; /* open until then: in use */
+	bool superseded; /* a new map with the same WWID was published */
+	uint64_t retry_ms;   /* earliest time for the next attempt */
+	uint64_t give_up_ms; /* if the map is still open at this time, it is in use */
 };
 
-/** What the owner will be told. */
+/** Callbacks to the owner (struct dm_maps_events) that are pending for a map. */
 struct dm_map_news {
-	struct list node; /* in maps->news, or by itself */
-	bool paths;       /* some path's ->tell */
+	struct list node; /* in maps->news, or unlinked */
+	bool paths;       /* ->tell is set on at least one path */
 	bool starved;
 	bool expired;
 	bool users;
@@ -107,20 +112,20 @@ struct dm_map_news {
 	bool kept;
 	bool removed;
 	bool vanished;
-	struct fault trouble; /* ->code 0: none */
+	struct fault trouble; /* load error to report; ->code 0: none */
 	struct fault why_kept;
-	char told[FAULT_TEXT_MAX]; /* trouble that was told last; "" when it is over */
+	char told[FAULT_TEXT_MAX]; /* last reported load error; "" once resolved */
 };
 
 struct dm_map {
 	struct list node;      /* in maps->all */
 	struct list by_handle; /* in maps->by_handle[] */
-	struct list by_id;     /* in maps->by_id[]; by itself while it is not published */
+	struct list by_id;     /* in maps->by_id[]; unlinked until published */
 	struct list by_uuid;   /* in maps->by_uuid[] */
-	struct list by_device; /* in maps->by_device[]; by itself while the kernel has none */
+	struct list by_device; /* in maps->by_device[]; unlinked without a kernel device */
 	struct dm_maps *maps;
-	uint32_t handle; /* ours, never used again: what threads call it */
-	uint32_t map_id; /* the owner's; valid when published */
+	uint32_t handle; /* internal ID, never reused; threads refer to the map by it */
+	uint32_t map_id; /* the owner's ID; valid once published */
 	char uuid[DM_UUID_MAX];
 	struct dm_map_wish wish;
 	struct dm_map_kernel kernel;
@@ -147,9 +152,9 @@ struct dm_maps {
 	struct list by_device[DM_MAPS_BUCKETS];
 	struct list news;
 	sd_event_source *tell;
-	struct pool *executor; /* changes: a disk may keep some waiting */
-	struct pool *reader;   /* lists and statuses, which wait for nothing */
-	int control_fd;        /* of both */
+	struct pool *executor; /* runs changes, which may block on a disk */
+	struct pool *reader;   /* runs list and status reads, which do not block */
+	int control_fd;        /* shared by both pools */
 	struct lane *lane;
 	struct no_path *no_path;
 	struct dm_watch *watch;
@@ -158,64 +163,77 @@ struct dm_maps {
 /* lookup.c */
 struct dm_map *dm_map_by_handle(const struct dm_maps *maps, uint32_t handle);
 struct dm_map *dm_map_by_id(const struct dm_maps *maps, uint32_t map_id);
-/** The map that is this device. */
+/** Find a map by the number of its own dm device. */
 struct dm_map *dm_map_by_device(const struct dm_maps *maps, dev_t device);
-/** Of several the one that is not being removed. */
+/** Find a map by UUID. If there are several, prefer the one that is not being removed. */
 struct dm_map *dm_map_by_uuid(const struct dm_maps *maps, const char *uuid);
-/** Is a change of an earlier map of the same UUID under way? This one is updated after it. */
+/**
+ * Return true if an earlier map object with the same UUID has a job in flight. @map is updated when
+ * that job has finished.
+ */
 bool dm_map_leaving(const struct dm_map *map);
-/** One that was found and not published yet; NULL: none. */
+/** Find a pre-existing map that is not published yet, by WWID. Returns NULL if there is none. */
 struct dm_map *dm_map_found(const struct dm_maps *maps, const char *identity);
-/** NULL: no memory. */
+/** Allocate a map object and add it to @maps. Returns NULL if out of memory. */
 struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid);
-/** From now on it is the owner's map of this number. */
+/** Assign the owner's ID to the map, so that dm_map_by_id() finds it. */
 void dm_map_number(struct dm_map *map, uint32_t map_id);
-/** What the kernel has by now. */
+/** Record the current state of the map's dm device. */
 void dm_map_set_device(struct dm_map *map, const struct device *device);
-/** It is found no more. */
+/** Remove the map from all lookup lists. */
 void dm_map_unlist(struct dm_map *map);
 void dm_map_free(struct dm_map *map);
 
-/** "mpath-" or "pathd-" in front: what follows, the WWID; else NULL. */
+/** Return the WWID that follows "mpath-" or "pathd-" in @uuid, or NULL if it has neither prefix. */
 const char *dm_map_identity(const char *uuid);
 
 /* wish.c */
-/** Takes over what is published. 0 or -ENOMEM; then nothing changed. @anew: other devices */
+/**
+ * Copy @config into the desired state of the map.
+ * @changed: set if the devices or other settings changed in a way that may need a table load
+ *
+ * Returns 0 or -ENOMEM. Nothing is modified on failure.
+ */
 int dm_map_wish_take(struct dm_map *map, const struct dm_maps_config *config, bool *anew);
 void dm_map_wish_clear(struct dm_map_wish *wish);
 struct dm_map_path *dm_map_wish_path(struct dm_map *map, dev_t device);
-/** May it carry I/O as far as is known? */
+/** Return true if the path may handle I/O: it is published as usable and has not been failed. */
 bool dm_map_path_carries(const struct dm_map_path *path);
-/** Without a path, as things are. */
+/** Return true if the map should currently queue I/O when it has no path. */
 bool dm_map_queues(const struct dm_map *map);
-/** Does it belong in the table now? Else it comes when it is found good. */
+/** Return true if the path belongs in the table now. Otherwise it is added once it is usable. */
 bool dm_map_has_place(const struct dm_map *map, const struct dm_maps_path *path);
-/** NULL: no memory. */
+/** Build the desired table. Returns NULL if out of memory. */
 struct dm_table *dm_map_wish_table(const struct dm_map *map);
 
 /* map.c */
-/** Something changed: send what can be sent, start or time what must be done. */
+/**
+ * Reconcile the map after any change: send messages, and start or schedule the jobs that it needs.
+ */
 void dm_map_update(struct dm_map *map);
-/** The same when its time has come. */
+/** Reconcile the map when its timer expires. */
 void dm_map_on_timer(struct dm_map *map);
 uint64_t dm_maps_now_ms(const struct dm_maps *maps);
-/** An answer to a message. */
+/** Handle the completion of a message. */
 void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *message, int result);
 void dm_map_on_expired(void *owner, uint32_t handle);
-/** Read its status as soon as no message is under way. */
+/** Read the status of the map as soon as no message is in flight. */
 void dm_map_look(struct dm_map *map);
-/** Of a map that was only found, and whose queueing has ended: its outage begins anew. */
+/**
+ * Turn queueing back on for an unpublished pre-existing map whose no-path timeout has expired, and
+ * restart that timeout.
+ */
 void dm_map_queue_again(struct dm_map *map);
 
 /* map-job.c */
-/** Without memory nothing is started: the next update tries again. */
+/** Start a job for the map. If out of memory, do nothing; the next update retries. */
 void dm_map_start_apply(struct dm_map *map);
 void dm_map_start_status(struct dm_map *map);
 void dm_map_start_removal(struct dm_map *map);
 
 /* news.c */
 int news_open(struct dm_maps *maps, struct fault *fault);
-/** The owner hears of it in the next turn of the loop. */
+/** Schedule the map's pending callbacks for the next event loop iteration. */
 void news_add(struct dm_map *map);
 
 /* watch.c */

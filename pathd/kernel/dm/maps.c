@@ -14,12 +14,13 @@
 #include "holder.h"
 #include "read.h"
 
-#define CHANGES_MAX 4 /* at a time: our limit */
+#define CHANGES_MAX 4 /* our own limit for concurrent changes */
 #define CLOSE_WAIT_MS 1000
-#define OLD_NODE_MS 10000 /* our limit: udev has removed it by then, unless it is behind with its events */
-#define STATS_AGE_MS 500 /* counters this old are read again when somebody asks */
+/* Our own limit: udev has removed a stale node by then, unless it has a backlog of events. */
+#define OLD_NODE_MS 10000
+#define STATS_AGE_MS 500 /* a query rereads counters that are this old */
 
-/* ---- what was there before ---- */
+/* ---- pre-existing maps ---- */
 
 static int find_map(struct dm_maps *maps, const struct dm_control_device *device,
 		    struct fault *fault)
@@ -114,7 +115,7 @@ static void free_maps(struct list *nodes)
 		dm_map_free(list_first(nodes, struct dm_map, node));
 }
 
-/* Maps that are gone, and whose owner was not told any more. */
+/* Free the removed maps whose removed() callback is still pending. */
 static void free_removed(struct dm_maps *maps)
 {
 	while (!list_empty(&maps->news))
@@ -155,7 +156,7 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 	maps->control_fd = dm_control_open(fault);
 	if (maps->control_fd < 0)
 		return maps->control_fd;
-	/* Watched before they are read, so that no event falls between. */
+	/* Start watching before reading the maps, so that no event is missed. */
 	if (news_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
 	    pool_new(event, CHANGES_MAX, false, &maps->executor, fault) < 0 ||
 	    pool_new(event, 1, false, &maps->reader, fault) < 0 ||
@@ -218,7 +219,7 @@ static int make_map(struct dm_maps *maps, const struct dm_maps_config *config, s
 	return 0;
 }
 
-/* What is known of it already. */
+/* On the first publication, report the no-path state that the map already has. */
 static void tell_found(struct dm_map *map)
 {
 	map->news.starved = map->outage.starved;
@@ -238,7 +239,7 @@ int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, s
 		return result;
 	was_published = map->wish.name != NULL;
 	if (dm_map_wish_take(map, config, &anew) < 0) {
-		/* One that was found stays, without a number. */
+		/* Keep a pre-existing map, but remove its ID. */
 		if (!was_published && map->kernel.locked)
 			list_remove(&map->by_id);
 		else if (!was_published)
@@ -253,7 +254,9 @@ int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, s
 	if (!was_published)
 		tell_found(map);
 	map->work.switched_to = 0;
-	/* Who opened it is not told by the kernel: look from time to time. */
+	/*
+	 * The kernel sends no event when a map is opened, so reread the status on each publication.
+	 */
 	map->work.stale = map->kernel.device.exists;
 	dm_map_update(map);
 	return 0;
@@ -297,7 +300,9 @@ void dm_maps_look(struct dm_maps *maps, uint32_t map_id, const dev_t *others, si
 		return;
 	}
 	map->work.tell_users = true;
-	/* Whether it queues stands in its table only, and others may have changed that. */
+	/*
+	 * Only the table shows whether the map queues, and another program may have changed that.
+	 */
 	map->work.reread = true;
 	take_others(map, others, other_count);
 	dm_map_look(map);
@@ -356,7 +361,7 @@ void dm_maps_fail_devices(struct dm_maps *maps, const dev_t *devices, size_t cou
 	cleanup(freep) dev_t *sorted = malloc((count + 1) * sizeof(dev_t));
 	struct dm_map *map, *after;
 
-	/* Without memory one by one. */
+	/* If out of memory, handle the devices one at a time. */
 	if (!sorted) {
 		for (size_t i = 0; i < count; i++)
 			list_for_each_safe(map, after, &maps->all, node)
@@ -388,7 +393,7 @@ static void forget_path(struct dm_map *map, const struct dm_map_path *path)
 	memmove(&wish->paths[at], &wish->paths[at + 1],
 		(wish->path_count - at) * sizeof(wish->paths[0]));
 	map->work.urgent = true;
-	map->work.failures = 0; /* it may have been the one that was left out */
+	map->work.failures = 0; /* this may have been the skipped path */
 	map->work.retry_ms = 0;
 	dm_map_update(map);
 }
@@ -398,7 +403,10 @@ static bool names(const struct dm_table *table, dev_t device)
 	return table && dm_table_find(table, device);
 }
 
-/* Nobody would publish it, or end it: whoever waits in it would do so for as long as it queues. */
+/*
+ * Force the removal of an abandoned pre-existing map once all its disks are gone. Nothing else
+ * would publish or remove it, and its I/O would wait for as long as the map queues.
+ */
 static void end_orphan(struct dm_map *map, dev_t gone)
 {
 	const struct dm_table *table = map->kernel.table;
@@ -506,19 +514,22 @@ bool dm_maps_device_held(const struct dm_maps *maps, dev_t device)
 {
 	char why[256];
 
-	/* Few are held: our maps are many. */
+	/* Call holder_find() first: few disks are held, and there are many maps to search. */
 	return holder_find(device, why, sizeof(why)) && !dm_maps_have(maps, is_device, &device);
 }
 
-/** Valid while dm_maps_check_device() runs. */
+/** State of one dm_maps_check_device() call. */
 struct user_search {
 	struct dm_maps *maps;
 	uint64_t since_ms;
-	bool mapped;  /* a map that we know has the device, */
-	bool unknown; /* and its users are being counted */
+	bool mapped;  /* a known map holds the device */
+	bool unknown; /* the open count of that map is still being read */
 };
 
-/* Users of a map that is published are the manager's to count; of one that was only found it knows nothing. */
+/*
+ * Return true if the holder @uuid counts as a user of the disk. The manager tracks the users of
+ * published maps. It does not know unpublished pre-existing maps, so check their open count here.
+ */
 static bool is_user(void *owner, const char *uuid)
 {
 	struct user_search *search = owner;
@@ -549,7 +560,10 @@ int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, 
 				      : fault_set(fault, -EBUSY, "%s", why);
 	if (search.mapped || holder_is_gone(device))
 		return 0;
-	/* A map of ours may be taking it just now: who asks again hears that. */
+	/*
+	 * The holder may be one of our maps that is being loaded right now. A retry will recognize
+	 * it.
+	 */
 	return holder_find(device, why, sizeof(why)) ? fault_set(fault, -EBUSY, "%s", why) : -ENOENT;
 }
 
@@ -623,7 +637,10 @@ void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
 		snprintf(name, 32, "dm-%u", minor(map->kernel.device.device));
 }
 
-/* The kernel counts the disks that it makes (Linux 5.15); our rule notes the count in udev's @entry. */
+/*
+ * Return true if the udev database @entry belongs to a previous disk with this device number. Our
+ * udev rule stores the kernel's diskseq (Linux 5.15) in the entry.
+ */
 static bool tells_of_another_disk(const char *entry, dev_t device)
 {
 	const char *line = strstr(entry, "\nE:PATHD_DISKSEQ=");
@@ -635,9 +652,11 @@ static bool tells_of_another_disk(const char *entry, dev_t device)
 }
 
 /*
- * A map that ended a moment ago had the same name, and its number is used again at once: the node may be its
- * own, which udev has not removed yet. In its database stands when udev met a device (I:, monotonic); of one
- * that has ended it removes that first, and its links then. When the daemon before this one made a map is not known.
+ * Return true if @node may belong to a previous map. A map that was just removed had the same name,
+ * its device number is reused immediately, and udev may not have removed its node yet.
+ * The udev database records when udev first saw a device (I:, monotonic clock). For a removed
+ * device, udev deletes that entry first and the links afterwards. The creation time is unknown for
+ * a map that a previous daemon created.
  */
 static bool is_of_before(const struct dm_map *map, const char *node)
 {
@@ -660,7 +679,10 @@ static bool is_of_before(const struct dm_map *map, const char *node)
 	       met_us / 1000 < map->kernel.making_ms;
 }
 
-/* One that the kernel has refused is told as trouble, and may never come. */
+/*
+ * Return true if a usable path is not in the kernel's table yet. Do not wait after a failed load:
+ * that is reported as an error, and the path may never be added.
+ */
 static bool awaits_path(const struct dm_map *map)
 {
 	if (map->work.failures > 0 || !map->kernel.table)
@@ -681,7 +703,10 @@ bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 	if (!map || !map->kernel.device.exists || !map->wish.name || awaits_path(map))
 		return false;
 	snprintf(path, sizeof(path), "/dev/mapper/%s", map->wish.name);
-	/* In this order: a link that is there after udev has met the device is its own. */
+	/*
+	 * Keep this order: a link that exists after udev has processed the device belongs to the
+	 * device.
+	 */
 	return !is_of_before(map, path) && stat(path, &node) == 0 && S_ISBLK(node.st_mode) &&
 	       node.st_rdev == map->kernel.device.device;
 }

@@ -11,7 +11,7 @@
 
 #include "kernel/text-file.h"
 
-/* Nothing outside of /dev is asked for: it may be on a disk that does not answer. */
+/* Only call stat() on paths in /dev. Any other path may be on an unresponsive disk. */
 static bool is_node(const char *path, dev_t device)
 {
 	struct stat status;
@@ -21,8 +21,8 @@ static bool is_node(const char *path, dev_t device)
 }
 
 /*
- * ID PARENT MAJOR:MINOR ROOT WHERE OPTIONS … - TYPE SOURCE OPTIONS; btrfs and its like have
- * numbers of their own and the device as the source.
+ * Parse a line of mountinfo: ID PARENT MAJOR:MINOR ROOT MOUNTPOINT OPTIONS … - TYPE SOURCE OPTIONS.
+ * File systems such as btrfs have an anonymous device number and list the disk as SOURCE.
  */
 static bool is_mount(const char *line, dev_t device, char *text, size_t size)
 {
@@ -38,7 +38,7 @@ static bool is_mount(const char *line, dev_t device, char *text, size_t size)
 	return rest && sscanf(rest, " - %*s %255s", source) == 1 && is_node(source, device);
 }
 
-/* /dev/sdb1 partition … */
+/* Parse a line of /proc/swaps: "/dev/sdb1 partition …". */
 static bool is_swap(const char *line, dev_t device, char *text, size_t size)
 {
 	char path[256];
@@ -63,7 +63,7 @@ static bool find_line(const char *path, dev_t device, char *text, size_t size,
 	return found;
 }
 
-/* A btrfs can have many devices; only one of them is its mount's source. */
+/* A btrfs file system can have many devices, but mountinfo lists only one of them. */
 static bool find_btrfs(dev_t device, char *text, size_t size)
 {
 	unsigned int upper, lower;
@@ -83,7 +83,7 @@ static bool find_btrfs(dev_t device, char *text, size_t size)
 	return found;
 }
 
-/* A loop device only has it open, and the kernel would let anybody else have it. */
+/* A loop device does not open its backing device exclusively, so the kernel allows other users. */
 static bool find_loop(dev_t device, char *text, size_t size)
 {
 	static const char folder[] = "/sys/block/";

@@ -6,9 +6,10 @@
 #include <sys/types.h>
 
 /**
- * mounted_find - how a block device is used without device-mapper or md.
- * @text: "mounted at /mnt", "part of a mounted btrfs", "swap space", "used by loop0"
+ * mounted_find - find a user of a block device other than device-mapper or md.
+ * @text: receives the use: "mounted at /mnt", "part of a mounted btrfs", "swap space", "used by
+ *   loop0"
  *
- * False: it is neither, as far as can be seen. Reads /proc and /sys; may block shortly.
+ * Returns false if no such use is visible. Reads /proc and /sys, and may block briefly.
  */
 bool mounted_find(dev_t device, char *text, size_t size);

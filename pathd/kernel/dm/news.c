@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the owner is told: in a turn of the loop of its own, never from inside a call. */
+/*
+ * Deliver the callbacks of struct dm_maps_events to the owner. They run from their own event
+ * source, never from inside a call into this module.
+ */
 #include "map.h"
 
 #include "base/cleanup.h"
@@ -7,7 +10,7 @@
 
 void news_add(struct dm_map *map)
 {
-	/* Of a map that is not published nobody wants to know yet. */
+	/* The owner does not know a map until it has published it. */
 	if (!map->wish.name && !map->news.removed)
 		return;
 	list_remove(&map->news.node);
@@ -15,7 +18,9 @@ void news_add(struct dm_map *map)
 	sd_event_source_set_enabled(map->maps->tell, SD_EVENT_ONESHOT);
 }
 
-/* The owner may publish from inside, which replaces the paths: begin again after each. */
+/*
+ * The callback may publish the map, which replaces the paths, so restart the scan after each call.
+ */
 static void tell_paths(struct dm_map *map, const struct dm_maps_events *events, void *owner)
 {
 	size_t i = 0;

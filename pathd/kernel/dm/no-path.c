@@ -13,22 +13,22 @@
 
 #include "control.h"
 
-#define AGAIN_MS 5 /* a map that is suspended takes no message */
+#define AGAIN_MS 5 /* retry delay: a suspended map rejects messages */
 
 enum alarm_state {
 	ALARM_OFF,
 	ALARM_SET,     /* in ->set */
-	ALARM_RINGING, /* the thread is telling the kernel, without the lock */
-	ALARM_RECALLED, /* stopped while ringing: the thread takes it back */
-	ALARM_RUNG,    /* in ->rung, for the loop */
+	ALARM_RINGING, /* the thread is sending fail_if_no_path, without the lock */
+	ALARM_RECALLED, /* stopped or reset while firing; the thread undoes the message */
+	ALARM_RUNG,    /* in ->fired, waiting for the event loop */
 };
 
 struct no_path_alarm {
 	struct list node;
 	enum alarm_state state;
-	bool orphaned; /* its map is gone: the thread frees it */
-	bool again;    /* set anew while recalled, for ->at_ms */
-	bool queues;   /* recalled: how its map is to be in the end */
+	bool orphaned; /* the map is gone; the thread frees the alarm */
+	bool again;    /* set again, for ->at_ms, while in ALARM_CANCELLED */
+	bool queues;   /* ALARM_CANCELLED: whether the map must queue afterwards */
 	uint64_t at_ms;
 	uint32_t handle;
 	char uuid[DM_UUID_MAX];
@@ -43,7 +43,7 @@ struct no_path {
 	bool running;
 	pthread_t thread;
 
-	pthread_mutex_t lock; /* of all below, and of the alarms */
+	pthread_mutex_t lock; /* protects all fields below and the alarms */
 	pthread_cond_t changed;
 	struct list set;
 	struct list rung;
@@ -92,12 +92,18 @@ static int send_text(struct no_path *no_path, const char *uuid, const char *text
 	return result;
 }
 
-/* Its path came back in the very moment, or it is not to queue any more; and that may change. */
+/*
+ * Handle an alarm that was cancelled while fail_if_no_path was being sent: a path came back at that
+ * moment, or the map must stop queueing anyway. The requested state may change again meanwhile.
+ */
 static void take_back(struct no_path *no_path, struct no_path_alarm *alarm)
 {
 	bool queues = false;
 
-	/* The alarm may be freed only by us now, or be set anew. */
+	/*
+	 * Only this thread may free the alarm now, but the loop may set it again during each
+	 * message.
+	 */
 	while (alarm->queues != queues) {
 		queues = alarm->queues;
 		send_text(no_path, alarm->uuid, queues ? "queue_if_no_path" : "fail_if_no_path");
@@ -205,7 +211,7 @@ void no_path_alarm_set(struct no_path *no_path, struct no_path_alarm *alarm, uin
 	pthread_mutex_unlock(&no_path->lock);
 }
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static void stop_alarm(struct no_path_alarm *alarm, bool queues)
 {
 	alarm->again = false;

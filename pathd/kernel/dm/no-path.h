@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The no-path timer: a thread that ends the queueing of maps whose time without a path is over.
- * It has a descriptor and a clock of its own and waits for nobody, so that queued I/O gets its
- * error even when everything else hangs.
+ * The no-path timer is a thread that sends fail_if_no_path to a map when its no-path timeout
+ * expires. It has its own control descriptor and clock and depends on no other thread, so queued
+ * I/O gets its error even if everything else hangs.
  */
 #pragma once
 
@@ -12,25 +12,31 @@
 #include "base/fault.h"
 
 struct no_path;
-struct no_path_alarm; /* of one map */
+struct no_path_alarm; /* the timer of one map */
 struct sd_event;
 
-/** In the loop: the map queues no more. Not called once the alarm was stopped or set anew. */
+/**
+ * Called in the event loop after a map has stopped queueing. Not called if the alarm was stopped or
+ * set again in the meantime.
+ */
 typedef void (*no_path_expired)(void *owner, uint32_t handle);
 
 int no_path_new(struct sd_event *event, no_path_expired expired, void *owner,
 		struct no_path **out, struct fault *fault);
-/** All alarms must be freed. NULL is allowed. */
+/** Stop the thread and free it. The caller must free all alarms first. Accepts NULL. */
 void no_path_free(struct no_path *no_path);
 
-/** NULL: no memory. */
+/** Allocate an alarm for a map. Returns NULL if out of memory. */
 struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle,
 					const char *uuid);
-/** What was said of it last stands. NULL is allowed. */
+/** Free an alarm. The queueing state that was last requested still takes effect. Accepts NULL. */
 void no_path_alarm_free(struct no_path *no_path, struct no_path_alarm *alarm);
 
-/** Loop thread; never blocks. @at_ms: of the monotonic clock. */
+/** Set the alarm to expire at @at_ms (CLOCK_MONOTONIC). Call from the loop thread; never blocks. */
 void no_path_alarm_set(struct no_path *no_path, struct no_path_alarm *alarm, uint64_t at_ms);
 
-/** @queues: a map whose queueing is just being ended will queue again */
+/**
+ * Cancel the alarm.
+ * @queues: if the thread is sending fail_if_no_path right now, turn queueing back on afterwards
+ */
 void no_path_alarm_stop(struct no_path *no_path, struct no_path_alarm *alarm, bool queues);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tables and status lines are words between blanks; most counts say how many words follow. */
+/*
+ * Parse dm-multipath tables and status lines. Both consist of space-separated words, and most
+ * numbers give the count of the words that follow.
+ */
 #include "table.h"
 
 #include <errno.h>
@@ -13,7 +16,7 @@
 
 struct words {
 	const char *at;
-	bool broken; /* a word was missing, too long, or no number where one must be */
+	bool broken; /* a word was missing, too long, or not the expected number */
 };
 
 static void next_word(struct words *words, char word[WORD_MAX])
@@ -51,7 +54,7 @@ static uint64_t next_number(struct words *words, uint64_t most)
 	return number;
 }
 
-/* "8:16" */
+/* Parse a device number such as "8:16". */
 static dev_t next_device(struct words *words)
 {
 	char word[WORD_MAX], *end;
@@ -64,7 +67,7 @@ static dev_t next_device(struct words *words)
 		return 0;
 	}
 	low = strtoul(end + 1, &end, 10);
-	/* The kernel's dev_t: 12 and 20 bits. */
+	/* The kernel's dev_t has a 12-bit major and a 20-bit minor number. */
 	if (*end || high >= 1UL << 12 || low >= 1UL << 20) {
 		words->broken = true;
 		return 0;
@@ -88,9 +91,9 @@ static bool at_end(struct words *words)
 
 /* ---- the table ---- */
 
-#define COUNT_MAX 1024 /* of groups, of paths in one, of arguments: the kernel's limit */
+#define COUNT_MAX 1024 /* the kernel's limit for groups, paths per group and arguments */
 
-/* A table of unknown size, with room for the largest. */
+/* A table that is being parsed, allocated for the maximum number of paths. */
 struct draft {
 	struct dm_table *table;
 	bool too_big;
@@ -111,7 +114,10 @@ static void parse_features(struct words *words, struct dm_table *table)
 			left--;
 			table->bio_mode = strcmp(word, "bio") == 0;
 		}
-		/* The others are about the hardware handler, which is the kernel's own business. */
+		/*
+		 * Ignore the other features. They concern the hardware handler, which the kernel
+		 * manages.
+		 */
 	}
 }
 
@@ -224,7 +230,7 @@ int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **ou
 
 /* ---- the status ---- */
 
-/* One path's part: "8:16 A 0", then what its selector counts. */
+/* Parse the status of one path: "8:16 A 0", followed by the selector's counters. */
 static void parse_path_status(struct words *words, struct dm_table_path *path, uint64_t arguments)
 {
 	const dev_t device = next_device(words);
@@ -241,7 +247,7 @@ static void parse_path_status(struct words *words, struct dm_table_path *path, u
 	if (arguments == 0)
 		return;
 	next_word(words, word);
-	/* It is a counter in the kernel and may be seen below zero for a moment. */
+	/* This kernel counter can be negative for a moment. */
 	if (word[0] >= '0' && word[0] <= '9')
 		path->load = strtoull(word, NULL, 10);
 	skip_words(words, arguments - 1);

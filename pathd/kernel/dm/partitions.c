@@ -13,7 +13,7 @@
 #include "device.h"
 #include "holder.h"
 
-/* "part1-" and the UUID of the map. */
+/* The UUID of a partition is "partN-" followed by the UUID of the map. */
 static void note_partition(void *owner, const char *uuid)
 {
 	struct partitions *partitions = owner;

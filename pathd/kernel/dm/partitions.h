@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The maps that kpartx made of a map's partitions: each holds the map open. May block as device.h does. */
+/*
+ * Handle the partition maps that kpartx created on a multipath map. Each of them holds the map
+ * open. These functions may block like those in device.h.
+ */
 #pragma once
 
 #include "control.h"
 
-#define PARTITIONS_MAX 128 /* of one map: our limit */
+#define PARTITIONS_MAX 128 /* our own limit, per map */
 
 struct partitions {
 	const char *map_uuid;
@@ -12,19 +15,24 @@ struct partitions {
 	char uuids[PARTITIONS_MAX][DM_UUID_MAX];
 };
 
-/** partitions_find - those of the map @device. @map_uuid: borrowed */
+/**
+ * partitions_find - list the partition maps of @device. Keeps the @map_uuid pointer, not a copy.
+ */
 void partitions_find(struct partitions *partitions, const char *map_uuid,
 		     const struct device *device);
 
-/** partitions_count_users - the map's open count, where partitions do not count but their users do. */
+/**
+ * partitions_count_users - return the open count of a map, counting the users of each partition
+ * instead of the partition itself.
+ */
 uint32_t partitions_count_users(int control_fd, const char *map_uuid, const struct device *device);
 
-/** partitions_in_use - has somebody one of them open? @fault says who. */
+/** partitions_in_use - return true if a partition is open, and describe its user in @fault. */
 bool partitions_in_use(const struct partitions *partitions, int control_fd, struct fault *fault);
 
-/** @deferred: each goes with its last user. */
+/** Remove the partition maps. With @deferred, an open one is removed on its last close. */
 int partitions_remove(const struct partitions *partitions, int control_fd, bool deferred,
 		      struct fault *fault);
 
-/** partitions_restore - as if the map were new: udev has kpartx make them again. */
+/** partitions_restore - trigger an "add" uevent for the map, so that udev runs kpartx again. */
 void partitions_restore(const struct device *device);

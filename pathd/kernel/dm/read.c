@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 
-/* Somebody may load another table between the two looks. */
+/* Another program may load a new table between the read of the table and the read of the status. */
 #define TRIES 3
 
 struct reader {
@@ -36,7 +36,7 @@ static int read_table(struct reader *reader, struct dm_table **table)
 					     reader->device, target, reader->fault);
 
 	free(take(*table));
-	/* A table that cannot be read is replaced by the wanted one. */
+	/* Ignore parse errors: an unreadable table will be replaced by the desired one. */
 	if (result == 0 && target->is_multipath)
 		dm_table_parse(target->size_sectors, target->text, table, NULL);
 	return result;

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reading a map: what there is of it, its table, its status. Never waits for I/O. */
+/* Read the device state, the table and the status of a map. Never waits for I/O. */
 #pragma once
 
 #include "control.h"
 #include "table.h"
 
 /**
- * dm_read - a map's table with its status.
- * @table: the one read before, or NULL: its text is not read again while the status fits
+ * dm_read - read the table of a map together with its status.
+ * @table: points to the previously read table or to NULL; the table text is not read again if the
+ *   status still matches that table
  *
- * *@table is replaced; NULL: it has no multipath table that pathd can read.
- * Returns 0, with ->exists false when there is no map; or a negative errno in @fault.
+ * Replaces *@table, which is NULL if the map has no multipath table that pathd can parse.
+ * Returns 0, or the negative errno recorded in @fault. If there is no such map, the function
+ * returns 0 with ->exists false.
  */
 int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_table **table,
 	    struct fault *fault);

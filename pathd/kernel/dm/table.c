@@ -8,7 +8,9 @@
 #include "base/array.h"
 #include "kernel/maps.h"
 
-/* The group number that comes after @after; false: there is none. */
+/*
+ * Find the lowest group number above @after (or at all, if @first). Returns false if there is none.
+ */
 static bool next_group(const struct dm_maps_config *config, bool first, uint32_t after,
 		       uint32_t *group)
 {
@@ -93,7 +95,7 @@ static unsigned int count_words(const char *text)
 	return words;
 }
 
-/* Where the text has got to. */
+/* An output buffer and the current position in it. */
 struct writer {
 	char *text;
 	size_t length;
@@ -136,7 +138,7 @@ void dm_table_format(const struct dm_table *table, char *text)
 		write_text(&writer, " queue_if_no_path");
 	if (table->bio_mode)
 		write_text(&writer, " queue_mode bio");
-	/* No hardware handler: the kernel keeps the one that it attached to the disk. */
+	/* Specify no hardware handler, so the kernel keeps the one that it attached to the disk. */
 	write_text(&writer, " 0 %u %u", table->group_count,
 		   table->group_count ? table->current + 1 : 0);
 	for (uint32_t group = 0; group < table->group_count; group++)

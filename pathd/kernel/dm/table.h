@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A dm-multipath table as a value: what is wanted of a map, and what the kernel has, in one form,
- * so that the two can be compared. Pure: text and values in, text and values out.
+ * Build, format and parse dm-multipath tables. The desired table and the kernel's table use the
+ * same structure, so that they can be compared. These functions do no I/O.
  * Source: Linux drivers/md/dm-mpath.c (multipath_ctr, multipath_status, multipath_message).
  */
 #pragma once
@@ -18,69 +18,74 @@ struct dm_maps_config;
 
 #define DM_SELECTOR_MAX 32
 #define DM_PATH_ARGS_MAX 16
-#define DM_TABLE_TEXT_MAX 4096 /* of a table of POLICY_PATHS_MAX paths, each in its own group */
+#define DM_TABLE_TEXT_MAX 4096 /* fits POLICY_PATHS_MAX paths, each in its own group */
 #define DM_MESSAGE_TEXT_MAX 48
 
 struct dm_table_path {
 	dev_t device;
-	uint64_t sequence;   /* wanted: of the disk that is meant; 0: unknown */
-	uint32_t group;      /* its place in the table; 0 .. group_count - 1, never falling */
-	uint32_t fail_count; /* as read: how often the kernel failed it since the table was loaded */
-	uint64_t load;       /* as read: what the selector counts, I/Os or bytes; 0: it does not */
-	bool active;         /* wanted: it may carry I/O; read: it is not failed */
-	bool unproven;       /* wanted: nor may it be started: no load names it */
+	uint64_t sequence;   /* desired: diskseq of the intended disk; 0 if unknown */
+	uint32_t group;      /* 0 .. group_count - 1; paths are sorted by group */
+	uint32_t fail_count; /* read: times the kernel failed it since the table was loaded */
+	uint64_t load;       /* read: the selector's count of I/Os or bytes; 0 if it has none */
+	bool active;         /* desired: may handle I/O; read: not failed */
+	bool unproven;       /* desired: unverified, so it must be omitted from any load */
 };
 
 struct dm_table {
-	uint64_t size_sectors; /* of 512 bytes */
+	uint64_t size_sectors; /* 512-byte sectors */
 	bool queue;            /* queue_if_no_path */
-	bool bio_mode;         /* queue_mode bio: fixed by the map's first table */
-	bool read_only;        /* not in the text: a flag of the device */
-	bool plain;            /* as read: nothing in it that pathd would not write */
-	uint32_t group_count;  /* 0: an empty table, which keeps the map */
-	uint32_t current;      /* the group in use, or to begin with; 0 without groups */
+	bool bio_mode;         /* queue_mode bio; fixed by the map's first table */
+	bool read_only;        /* a flag of the device, not part of the table text */
+	bool plain;            /* read: contains only what pathd itself would write */
+	uint32_t group_count;  /* 0 for an empty table, which keeps the map in existence */
+	uint32_t current;      /* current or initial group; 0 if there are no groups */
 	size_t path_count;     /* 0 .. POLICY_PATHS_MAX */
 	char selector[DM_SELECTOR_MAX];
-	char path_args[DM_PATH_ARGS_MAX]; /* words behind each path */
-	struct dm_table_path paths[];     /* groups in the order of their use */
+	char path_args[DM_PATH_ARGS_MAX]; /* selector arguments that follow each path */
+	struct dm_table_path paths[];     /* sorted by group, in order of priority */
 };
 
 /**
- * dm_table_build - the canonical table of a published map. Groups in their order, paths in the
- * order published, the unusable ones too; current: the first group with a usable path.
- * @queue: with queue_if_no_path
+ * dm_table_build - build the canonical table for a published map.
+ * @queue: set queue_if_no_path
  *
- * Returns it, to be freed; NULL without memory.
+ * Groups are sorted by their number. Paths keep their published order, and unusable paths are
+ * included. The current group is the first one with a usable path.
+ * Returns a table that the caller frees, or NULL if out of memory.
  */
 struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue);
 
-/** The group that I/O should use: the first with an active path; else 0. */
+/**
+ * Return the group that I/O should use: the first one with an active path, or 0 if there is none.
+ */
 uint32_t dm_table_best_group(const struct dm_table *table);
 
-/** The path of this device; NULL: it has none. */
+/** Return the path with this device number, or NULL if the table has none. */
 struct dm_table_path *dm_table_find(const struct dm_table *table, dev_t device);
 
 /**
- * dm_table_format - the target's parameters, as the kernel prints them back.
- * @text: of DM_TABLE_TEXT_MAX bytes, which is enough for any table built here
+ * dm_table_format - format the parameters of the multipath target, as the kernel reports them.
+ * @text: DM_TABLE_TEXT_MAX bytes, which is enough for any table that this module builds
  */
 void dm_table_format(const struct dm_table *table, char *text);
 
 /**
- * dm_table_parse - the target's parameters as the kernel (or multipathd) wrote them.
+ * dm_table_parse - parse the parameters of a multipath target from the kernel (or multipathd).
  *
- * What dm-multipath allows and pathd does not write is read, and makes the table not plain.
- * All paths are taken as active until dm_status_apply().
- * Returns 0 and *out, to be freed; -EINVAL: no multipath table; -E2BIG: more than
- * POLICY_PATHS_MAX paths or groups; -ENOMEM. No side effects on failure.
+ * The parser accepts everything that dm-multipath allows. It clears ->plain if the table has
+ * settings that pathd would not write. All paths are marked active until dm_status_apply().
+ * Returns 0 and a table in *out that the caller frees, or without side effects:
+ *   -EINVAL  not a multipath table
+ *   -E2BIG   more than POLICY_PATHS_MAX paths or groups
+ *   -ENOMEM  out of memory
  */
 int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **out,
 		   struct fault *fault);
 
 /**
- * dm_status_apply - what the kernel says of the paths and groups of @table.
+ * dm_status_apply - update the state of the paths and groups of @table from the kernel's status.
  * @text: a status line (STATUSTYPE_INFO)
  *
- * Returns 0; -EINVAL: no status of this table, which is unchanged then.
+ * Returns 0, or -EINVAL if @text is not a status of this table. On failure @table is unchanged.
  */
 int dm_status_apply(struct dm_table *table, const char *text, struct fault *fault);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What happens to maps by itself: the control descriptor becomes readable with every event of any
- * map, then all are listed, and those whose event number grew are looked at. A uevent of the
- * kernel names the map of a failed path at once, and is the only word of a table that somebody
- * else loaded.
+ * Detect changes to maps that pathd did not make. The control descriptor becomes readable on any
+ * event of any map. pathd then lists all maps and rereads those whose event number changed. Kernel
+ * uevents are monitored as well: they identify the map of a failed path immediately, and they are
+ * the only notification that another program has loaded a table.
  */
 #include "map.h"
 
@@ -17,7 +17,7 @@
 #include "manager/timer.h"
 #include "state/turn.h"
 
-#define LIST_PAUSE_MS 100 /* between two lists: what cannot wait has a uevent */
+#define LIST_PAUSE_MS 100 /* minimum time between lists; urgent changes have a uevent */
 #define UEVENT_GROUP_KERNEL 1
 #define UEVENT_BUFFER_BYTES (4 * 1024 * 1024)
 #define UEVENT_MAX_BYTES 8192
@@ -28,11 +28,11 @@ struct dm_watch {
 	sd_event_source *uevents;
 	int control_fd;
 	int uevent_fd;
-	struct job *job; /* the list, being read */
-	sd_event_source *look; /* runs while there are maps to be looked at after a list, */
-	size_t left;           /* as many of maps->all, from its beginning */
-	sd_event_source *timer; /* runs while the next list is due */
-	uint64_t next_ms;       /* no list before */
+	struct job *job; /* the list job in flight */
+	sd_event_source *look; /* enabled while maps must be checked after a list */
+	size_t left;           /* number of maps to check, from the head of maps->all */
+	sd_event_source *timer; /* enabled while a list is scheduled */
+	uint64_t next_ms;       /* earliest time for the next list */
 };
 
 /* ---- the list ---- */
@@ -49,8 +49,8 @@ static void see_device(struct dm_maps *maps, const struct dm_control_device *dev
 }
 
 /*
- * A map that was not listed was removed by somebody else, or the kernel does not tell UUIDs.
- * Returns how many maps there are.
+ * Mark the maps whose status must be read again, and return the total number of maps. If a map is
+ * not in the list, another program has removed it or the kernel does not report UUIDs.
  */
 static size_t mark_changed(struct dm_maps *maps, struct dm_control_list list)
 {
@@ -70,7 +70,9 @@ static size_t mark_changed(struct dm_maps *maps, struct dm_control_list list)
 	return count;
 }
 
-/* Those that were looked at go to the end. */
+/*
+ * Update the stale maps. Checked maps move to the tail, so the scan can continue in a later call.
+ */
 static int on_look(sd_event_source *source, int fd, uint32_t revents, void *userdata)
 {
 	struct dm_watch *watch = userdata;
@@ -104,7 +106,7 @@ static void on_listed(struct pool_job *pool_job)
 	dm_job_free(job);
 }
 
-/* At once after a rest; of many events together one list tells. */
+/* Schedule a list. It runs immediately after an idle period; a burst of events shares one list. */
 static void list_maps(struct dm_watch *watch)
 {
 	timer_set(watch->timer, watch->next_ms);
@@ -131,7 +133,7 @@ static int on_event(sd_event_source *source, int fd, uint32_t revents, void *use
 {
 	struct dm_watch *watch = userdata;
 
-	/* Armed before the list is read, so that no event falls between. */
+	/* Rearm before reading the list, so that no event is missed. */
 	dm_control_arm(fd);
 	list_maps(watch);
 	return 0;
@@ -139,7 +141,7 @@ static int on_event(sd_event_source *source, int fd, uint32_t revents, void *use
 
 /* ---- uevents ---- */
 
-/* The value of "NAME=…" among texts that each end in a 0 byte; the last one does. */
+/* Find the value of "NAME=…" in a sequence of strings. All of them must be NUL-terminated. */
 static const char *find_value(const char *texts, size_t length, const char *name)
 {
 	const size_t name_length = strlen(name);
@@ -160,7 +162,7 @@ static struct dm_map *map_of_node(const struct dm_maps *maps, const char *texts,
 	return dm_map_by_device(maps, makedev(strtoul(high, NULL, 10), strtoul(low, NULL, 10)));
 }
 
-/* A map is resumed with a new table without an event of its own: only this tells. */
+/* A resume with a new table raises no device-mapper event. Only the "change" uevent reveals it. */
 static void take_uevent(struct dm_maps *maps, const char *texts, size_t length)
 {
 	const char *node = find_value(texts, length, "DEVNAME");
@@ -186,7 +188,7 @@ static int on_uevent(sd_event_source *source, int fd, uint32_t revents, void *us
 	socklen_t from_length;
 	ssize_t length;
 
-	/* What is left brings us back here. */
+	/* If the time slice ends first, the remaining uevents trigger this handler again. */
 	do {
 		from_length = sizeof(from);
 		length = recvfrom(fd, buffer, UEVENT_MAX_BYTES, MSG_DONTWAIT,
@@ -197,7 +199,7 @@ static int on_uevent(sd_event_source *source, int fd, uint32_t revents, void *us
 		}
 		if (length < 0)
 			return 0;
-		/* From the kernel, not from a process. */
+		/* Accept messages only from the kernel, not from a process. */
 		if (from.nl_pid != 0)
 			continue;
 		buffer[length] = '\0';
@@ -220,12 +222,12 @@ static int open_uevents(struct dm_watch *watch, struct fault *fault)
 	    bind(watch->uevent_fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
 		return fault_set(fault, -errno, "cannot listen to the kernel's uevents: %s",
 				 strerror(errno));
-	/* A smaller one works too: what is lost is found by a list. */
+	/* A smaller buffer also works, because listing the maps makes up for lost uevents. */
 	setsockopt(watch->uevent_fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
 	return 0;
 }
 
-/* ---- both ---- */
+/* ---- open and close ---- */
 
 void watch_close(struct dm_watch *watch)
 {

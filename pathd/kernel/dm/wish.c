@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What was published, and what became of its paths since. */
+/* The desired state of a map: its published configuration, and path failures since then. */
 #include "map.h"
 
 #include <errno.h>
@@ -31,7 +31,9 @@ struct dm_map_path *dm_map_wish_path(struct dm_map *map, dev_t device)
 	return NULL;
 }
 
-/* What the kernel did to it holds until it is found good again. */
+/*
+ * Merge a published path with its previous state. A failure persists until the path is reverified.
+ */
 static struct dm_map_path take_path(const struct dm_map_wish *before,
 				    const struct dm_maps_path *published, bool *anew)
 {
@@ -43,7 +45,7 @@ static struct dm_map_path take_path(const struct dm_map_wish *before,
 		*anew = true;
 		return path;
 	}
-	/* It may come into the table only now. */
+	/* A path that became usable may not be in the table yet. */
 	*anew = *anew || (published->usable && !old->published.usable);
 	path = *old;
 	path.published = *published;
@@ -110,9 +112,9 @@ bool dm_map_queues(const struct dm_map *map)
 }
 
 /*
- * A load leaves out what may not be started, so who is missing for that reason is not missed. Who is
- * away keeps a place but gains none: the kernel opens no disk without a session, and refuses the whole
- * table for it.
+ * A load omits unverified paths, so their absence from the table must not trigger another load. A
+ * path whose session is down stays in the table but is never added: the kernel cannot open a disk
+ * without a session and would reject the whole table.
  */
 bool dm_map_has_place(const struct dm_map *map, const struct dm_maps_path *path)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which writes of a map may have gone to a disk. Source: Linux Documentation/ABI/stable/sysfs-block. */
+/*
+ * Determine whether a map has writes in flight that may have been sent to a given disk.
+ * Source: Linux Documentation/ABI/stable/sysfs-block.
+ */
 #include <dirent.h>
 #include <stdio.h>
 #include <sys/sysmacros.h>
@@ -13,7 +16,7 @@ static void close_folderp(DIR **folder)
 		closedir(*folder);
 }
 
-/* The kernel counts only where it is told to. */
+/* The kernel counts I/O in flight only if queue/iostats is on. Assume writes if it is off. */
 static bool may_write(int holders, const char *name)
 {
 	char path[300], text[64];

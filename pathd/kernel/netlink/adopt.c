@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions that were there before this daemon: taken as they are, without a login, if they run. */
+/*
+ * Adopt kernel sessions that existed before this daemon started. A session that is logged in is
+ * adopted without a new login.
+ */
 #include "session.h"
 
 #include <errno.h>
@@ -13,9 +16,9 @@
 #include "base/cleanup.h"
 
 #define EVENTS_NAME "iscsi-events"
-#define KERNEL_SESSIONS_MAX 65536 /* our limit */
+#define KERNEL_SESSIONS_MAX 65536 /* our own limit */
 
-/* ---- descriptors that the service manager kept ---- */
+/* ---- descriptors from the service manager's store ---- */
 
 struct stored_row {
 	uint32_t sid;
@@ -63,7 +66,10 @@ static uint16_t local_port(int fd)
 	return ntohs(local.any.sa_family == AF_INET6 ? local.in6.sin6_port : local.in.sin_port);
 }
 
-/* The session's own connection, and not one of before a login that nobody wrote down. */
+/*
+ * Take the stored socket of a session, or return -1. Compare the local port, because the stored
+ * socket may be from before a later login whose socket was never stored.
+ */
 static int match_stored(struct stored *stored, uint32_t sid, const struct sysfs_details *details)
 {
 	for (size_t i = 0; i < stored->count; i++) {
@@ -83,7 +89,7 @@ static void close_stored(struct stored *stored)
 	free(stored->rows);
 }
 
-/* ---- what is there ---- */
+/* ---- finding existing sessions ---- */
 
 struct scan {
 	struct netlink_sessions *all;
@@ -91,7 +97,7 @@ struct scan {
 	int result;
 };
 
-/* Blocks: nobody else needs the command socket yet. */
+/* This blocks, which is acceptable because nothing else uses the command socket yet. */
 static void end_useless(struct netlink_sessions *all, uint32_t sid)
 {
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
@@ -118,7 +124,7 @@ static void note_session(void *owner, uint32_t sid)
 	if (state == SYSFS_SESSION_NONE || all->found_count == KERNEL_SESSIONS_MAX ||
 	    sysfs_describe(sid, state, &details) < 0)
 		return;
-	/* Died in the making, or in the ending. */
+	/* The previous owner exited while it was creating or destroying the session. */
 	if ((state == SYSFS_SESSION_HALF && details.orphan) ||
 	    (state == SYSFS_SESSION_ENDING && details.found.ours)) {
 		end_useless(all, sid);
@@ -153,7 +159,7 @@ int adopt_open(struct netlink_sessions *all, struct fault *fault)
 	int result;
 
 	store_visit(take_stored, &stored);
-	/* First listen, then look: nothing happens in between unseen. */
+	/* Start listening before reading sysfs, so that no event is missed. */
 	result = listen_open(all, stored.events_fd, fault);
 	if (result == 0) {
 		if (stored.events_fd < 0)
@@ -185,7 +191,7 @@ void netlink_sessions_found(struct netlink_sessions *sessions,
 		visit(owner, &sessions->found[i].details.found);
 }
 
-/* ---- taking one ---- */
+/* ---- adopting a session ---- */
 
 static void run_adopt(struct netlink_session_job *job)
 {
@@ -217,7 +223,7 @@ static void on_adopted(struct netlink_session *session, struct netlink_session_j
 	netlink_session_tell_down(session, PLANE_DOWN_RESET, &fault);
 }
 
-/* Bring its timers to ours, but for how long it holds I/O: its disks may be used as they are. */
+/* Apply our timeouts, but keep recovery_tmo, because the disks may be in use without a map. */
 static int adopt_running(struct netlink_session *session, struct netlink_session_found *found,
 			 const struct plane_session_config *config, struct fault *fault)
 {

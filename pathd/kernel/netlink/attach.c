@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A socket in full-feature phase becomes the kernel's: the first time with a session made for it. */
+/*
+ * Hand a socket in the full-feature phase to the kernel. The first attach creates the kernel
+ * session.
+ */
 #include "session.h"
 
 #include <errno.h>
@@ -23,7 +26,10 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 	const int idle_s = (int)MAX_OF(timers->nop_interval_ms / 1000, 1U);
 	const unsigned int user_timeout_ms = timers->path_timeout_ms;
 
-	/* All of it stays when the kernel takes the socket; none of it is essential. */
+	/*
+	 * The options stay in effect when the kernel takes the socket. None is essential: ignore
+	 * errors.
+	 */
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &user_timeout_ms, sizeof(user_timeout_ms));
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
@@ -32,9 +38,9 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
 }
 
-/* ---- in the executor ---- */
+/* ---- executor thread ---- */
 
-/* What the daemon that follows needs of this connection, and what we need to know of it. */
+/* Store the socket for the next daemon, and find its local interface. */
 static void settle(struct netlink_session_job *job)
 {
 	char name[32];
@@ -44,7 +50,7 @@ static void settle(struct netlink_session_job *job)
 	job->interface = carrier_interface(job->fd);
 }
 
-/* Leave nothing behind of a session that did not come to be. */
+/* Destroy a session whose setup failed. */
 static void undo_create(struct netlink_session_job *job)
 {
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
@@ -78,7 +84,7 @@ static void run_create(struct netlink_session_job *job)
 		return;
 	}
 	job->result = create(job, batch, &reply);
-	/* The transport has another handle when its module was loaded again. */
+	/* The transport handle changes when its module is reloaded. */
 	if (job->result == 0 && reply.result == -EINVAL && command_renew(job->all->command))
 		job->result = create(job, batch, &reply);
 	if (job->result == 0 && reply.result < 0)
@@ -111,7 +117,7 @@ static void run_start(struct netlink_session_job *job)
 	command_run(job->all->command, &job->batch, replies, NULL);
 }
 
-/* ---- in the loop ---- */
+/* ---- loop thread ---- */
 
 static bool find_stray(const struct netlink_sessions *all, uint32_t sid, uint32_t *error)
 {
@@ -174,7 +180,10 @@ static void on_created(struct netlink_session *session, struct netlink_session_j
 		all->events->down(all->owner, session_id, nexus, PLANE_DOWN_RESET, &job->fault);
 		return;
 	}
-	/* What is in the socket may be about it, and would find nobody. */
+	/*
+	 * Events for the new session may already be queued. Read them now; errors go to
+	 * early_errors.
+	 */
 	listen_drain(all);
 	netlink_session_register(session, job->sid, job->host);
 	session->fd = take_fd(&job->fd);
@@ -234,7 +243,7 @@ static int attach_first(struct netlink_sessions *all, const struct plane_session
 	return 0;
 }
 
-/* After a login through the kernel: the socket is bound already. */
+/* Start the connection after a login through the kernel. The socket is already bound. */
 static int attach_again(struct netlink_session *session, const struct plane_session_config *config,
 			const struct iscsi_negotiated *negotiated, int *fd, struct fault *fault)
 {
@@ -243,7 +252,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 	if (!job)
 		return fault_set(fault, -ENOMEM, "no memory for a session");
 	login_forget(session);
-	session->loss.happened = false; /* that was another connection */
+	session->loss.happened = false; /* that was the previous connection */
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	session->names = *config->names;

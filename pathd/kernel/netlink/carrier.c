@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Carrier at our end: rtnetlink says when an interface loses it, and the connections that leave by
- * it are lost at once, long before TCP notices.
+ * Detect a loss of carrier on a local interface through rtnetlink. The connections that use the
+ * interface are failed immediately, long before TCP would notice.
  */
 #include "session.h"
 
@@ -19,7 +19,7 @@
 
 #include "base/cleanup.h"
 
-#define LOWER_UP 0x10000 /* IFF_LOWER_UP of linux/if.h, which does not go with net/if.h */
+#define LOWER_UP 0x10000 /* IFF_LOWER_UP; linux/if.h conflicts with net/if.h */
 #define LINK_BUFFER_BYTES (1 << 20)
 
 union address {
@@ -28,7 +28,7 @@ union address {
 	struct sockaddr_in6 in6;
 };
 
-/* ---- which interface ---- */
+/* ---- finding the interface ---- */
 
 static bool same_host(const union address *a, const struct sockaddr *other)
 {
@@ -49,7 +49,9 @@ unsigned int carrier_interface(int fd)
 	unsigned int found = 0;
 	socklen_t size = sizeof(found);
 
-	/* Bound to one: its address may be another's, too. */
+	/*
+	 * Prefer the interface that the socket is bound to: another one may have the same address.
+	 */
 	if (getsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &found, &size) == 0 && found != 0)
 		return found;
 	found = 0;
@@ -75,7 +77,7 @@ unsigned int carrier_interface_to(const char *peer)
 	cleanup(closep) int fd = -1;
 	unsigned int found = 0;
 
-	/* Connecting a datagram socket sends nothing: it asks for the route. */
+	/* connect() on a datagram socket sends nothing; it only looks up the route. */
 	if (getaddrinfo(peer, "3260", &hints, &address) != 0)
 		return 0;
 	fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -85,7 +87,7 @@ unsigned int carrier_interface_to(const char *peer)
 	return found;
 }
 
-/* ---- what the kernel says ---- */
+/* ---- link events ---- */
 
 static void fail_interface(struct netlink_sessions *all, unsigned int interface)
 {
@@ -107,7 +109,7 @@ static void on_link(struct netlink_sessions *all, const struct nlmsghdr *message
 	const struct ifinfomsg *link = NLMSG_DATA(message);
 	const unsigned int needed = IFF_UP | IFF_RUNNING | LOWER_UP;
 
-	/* Bridges tell of their ports in messages of the same type: AF_BRIDGE. */
+	/* Ignore AF_BRIDGE messages: bridges report their ports with the same message types. */
 	if (message->nlmsg_len < NLMSG_LENGTH(sizeof(*link)) || link->ifi_index <= 0 ||
 	    link->ifi_family != AF_UNSPEC)
 		return;
@@ -128,7 +130,7 @@ static int on_readable(sd_event_source *source, int fd, uint32_t revents, void *
 
 	while ((got = recvfrom(fd, &buffer, sizeof(buffer), MSG_DONTWAIT,
 			       (struct sockaddr *)&sender, &length)) > 0) {
-		/* Other programs may send here too; number 0 is the kernel. */
+		/* Other processes can send to this socket too. Only port ID 0 is the kernel. */
 		unsigned int left = sender.nl_pid == 0 ? (unsigned int)got : 0;
 
 		for (const struct nlmsghdr *message = &buffer.header; NLMSG_OK(message, left);

@@ -12,7 +12,7 @@
 #include "base/fault.h"
 #include "kernel/text-file.h"
 
-#define REPLY_BUFFER_BYTES (4 << 20) /* for replies of one batch; each costs the kernel 768 bytes */
+#define REPLY_BUFFER_BYTES (4 << 20) /* for one batch; each reply takes 768 bytes */
 #define TRANSPORT_HANDLE "/sys/class/iscsi_transport/tcp/handle"
 
 static bool read_transport(uint64_t *out)
@@ -26,8 +26,9 @@ static bool read_transport(uint64_t *out)
 }
 
 /*
- * The kernel shows the port of a session's maker as its creator. iscsid, whenever it is started,
- * logs in anew what has a creator; -1 stands for the firmware, whose sessions it leaves alone.
+ * Bind to netlink port -1. The kernel records the port that creates a session as its "creator".
+ * Whenever iscsid starts, it logs in again every session that has a creator. The value -1 stands
+ * for firmware, whose sessions iscsid leaves alone.
  */
 static bool bind_port(int fd)
 {
@@ -35,7 +36,7 @@ static bool bind_port(int fd)
 
 	if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
 		return true;
-	address.nl_pid = 0; /* somebody has it: any other */
+	address.nl_pid = 0; /* port -1 is in use; let the kernel choose one */
 	return errno == EADDRINUSE &&
 	       bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
 }
@@ -51,7 +52,7 @@ int command_open(struct command_socket *command, struct fault *fault)
 	if (fd < 0 || !bind_port(fd))
 		return fault_set(fault, -errno, "cannot open an iSCSI netlink socket: %s",
 				 strerror(errno));
-	/* Without the right to it the default does for the batches we send. */
+	/* This needs a capability. Without it, the default size is enough for our batches. */
 	setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
 	command->fd = take_fd(&fd);
 	return 0;
@@ -71,7 +72,7 @@ bool command_renew(struct command_socket *command)
 	return read_transport(&command->transport) && command->transport != before;
 }
 
-/* Replies that nobody read would be taken for those of the next batch. */
+/* Discard unread replies, which would be mistaken for those of the next batch. */
 static void drain(const struct command_socket *command)
 {
 	uint8_t byte;
@@ -96,7 +97,7 @@ static int send_batch(const struct command_socket *command, const struct netlink
 	return 0;
 }
 
-/* Other programs may send here too; number 0 is the kernel. */
+/* Other processes can send to this socket too. Only port ID 0 is the kernel. */
 static ssize_t receive(const struct command_socket *command, uint8_t *bytes, size_t size)
 {
 	struct sockaddr_nl sender = { 0 };
@@ -110,7 +111,7 @@ static ssize_t receive(const struct command_socket *command, uint8_t *bytes, siz
 	return got;
 }
 
-/* The replies are there when sendto() returns: nothing to wait for. */
+/* The replies are already queued when sendto() returns, so there is no need to wait. */
 int command_run(struct command_socket *command, struct netlink_batch *batch,
 		struct netlink_reply *replies, struct fault *fault)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The command socket: a batch in, its replies out. Belongs to the one executor thread; a command
- * runs inside sendmsg() under a lock of all sessions of the machine, so it may take long.
- * Needs CAP_SYS_ADMIN in the first user namespace, and the first network namespace.
+ * The NETLINK_ISCSI command socket: send a batch of commands and read the replies. Only the
+ * executor thread uses it. The kernel runs each command inside sendmsg(), under a lock that is
+ * shared by all iSCSI sessions of the host, so a call may take a long time.
+ * Requires CAP_SYS_ADMIN in the initial user namespace, and the initial network namespace.
  */
 #pragma once
 
@@ -10,21 +11,27 @@
 
 struct command_socket {
 	int fd;
-	uint64_t transport; /* what the kernel calls "tcp" */
+	uint64_t transport; /* the kernel's handle for the "tcp" transport */
 };
 
-/** command_open - loads nothing. Returns 0 or a negative errno in @fault. */
+/**
+ * command_open - open the socket. Does not load any kernel module.
+ *
+ * Returns 0, or the negative errno recorded in @fault.
+ */
 int command_open(struct command_socket *command, struct fault *fault);
 void command_close(struct command_socket *command);
 
 /**
- * command_run - send the batch; @replies has one for each message.
+ * command_run - send a batch and store one reply per message in @replies.
  *
- * Returns 0 when all were carried out or answered, however; a negative errno in @fault when the
- * kernel did not take the batch: then no reply is set.
+ * Returns 0 if every command got a reply, even if some replies are errors. Returns the negative
+ * errno recorded in @fault if the kernel did not accept the batch; @replies is not valid then.
  */
 int command_run(struct command_socket *command, struct netlink_batch *batch,
 		struct netlink_reply *replies, struct fault *fault);
 
-/** command_renew - ask again what the kernel calls "tcp". Returns whether it has changed. */
+/**
+ * command_refresh_transport - reread the handle of the "tcp" transport. Returns true if it changed.
+ */
 bool command_renew(struct command_socket *command);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the kernel says when a connection fails.
+ * The error codes that the kernel reports when an iSCSI connection fails.
  * Source: Linux include/scsi/iscsi_if.h, enum iscsi_err.
  */
 #pragma once
@@ -16,10 +16,12 @@ struct netlink_error {
 	uint32_t number;
 	enum plane_down reason;
 	const char *text;
-	bool digest;   /* damaged data */
-	bool recovery; /* an abort or reset was behind it */
-	bool fatal;    /* the kernel's session is of no use any more */
+	bool digest;   /* header or data digest error */
+	bool recovery; /* caused by an abort or a reset */
+	bool fatal;    /* the kernel session can no longer be used */
 };
 
-/** netlink_error_find - the row of @number, or one that says "unknown". Never NULL. */
+/**
+ * netlink_error_find - return the entry for @number, or a generic one if it is unknown. Never NULL.
+ */
 const struct netlink_error *netlink_error_find(uint32_t number);

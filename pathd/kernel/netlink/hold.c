@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How long the kernel holds the I/O of a session that was lost. It looks at the number only when
- * the session is lost: a timer that runs keeps its time. So for another one the session is
- * brought up for a moment, and lost again. A socket that was never connected does for that, and no
- * network can be in its way.
+ * Set how long the kernel holds the I/O of a failed session (recovery_tmo). The kernel reads the
+ * value only when the connection fails; a running timer does not change. To apply a new value to a
+ * failed session, pathd therefore starts the connection and immediately stops it again. An
+ * unconnected socket is enough for that, so it works without a network.
  */
 #include "session.h"
 
@@ -81,7 +81,7 @@ uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessio
 	return session ? session->hold_s : 0;
 }
 
-/* The kernel keeps this number until the session is started again, which brings ->hold_s back. */
+/* The kernel keeps this value until the session is started again, which restores ->hold_s. */
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the kernel says of all sessions, on a socket of its own in the loop. */
+/* Receive the kernel's iSCSI events for all sessions, on a separate socket in the event loop. */
 #include "session.h"
 
 #include <errno.h>
@@ -15,9 +15,9 @@
 #include "pathd/iscsi-pdu.h"
 
 #define EVENT_GROUP 1
-#define EVENT_BUFFER_BYTES (16 << 20) /* thousands of sessions that fail at once */
+#define EVENT_BUFFER_BYTES (16 << 20) /* for thousands of sessions failing together */
 
-/* ---- one event ---- */
+/* ---- event handlers ---- */
 
 static void on_async(struct netlink_session *session, const uint8_t *pdu)
 {
@@ -55,7 +55,7 @@ static void on_pdu(struct netlink_session *session, const struct netlink_event *
 	case ISCSI_OPCODE_ASYNC:
 		on_async(session, event->pdu);
 		break;
-	default: /* answers to pings: TCP's counters tell us */
+	default: /* NOP-In needs no handling: the TCP counters show its arrival */
 		break;
 	}
 }
@@ -111,7 +111,7 @@ static void on_event(struct netlink_sessions *all, const struct netlink_event *e
 
 /* ---- the socket ---- */
 
-/* Returns false when there is nothing more. */
+/* Receive and process one event. Returns false if there are no more. */
 static bool receive_event(struct netlink_sessions *all)
 {
 	uint8_t bytes[NETLINK_MESSAGE_MAX];
@@ -127,7 +127,7 @@ static bool receive_event(struct netlink_sessions *all)
 	}
 	if (got < 0)
 		return errno == EINTR;
-	/* Other programs may send here too; number 0 is the kernel. */
+	/* Other processes can send to this socket too. Only port ID 0 is the kernel. */
 	if (sender.nl_pid == 0 && netlink_event_decode(bytes, (size_t)got, &event, NULL) == 0)
 		on_event(all, &event);
 	return true;
@@ -167,7 +167,7 @@ int listen_open(struct netlink_sessions *all, int stored_fd, struct fault *fault
 	all->event_fd = stored_fd >= 0 ? stored_fd : open_socket(fault);
 	if (all->event_fd < 0)
 		return all->event_fd;
-	/* What was said to the daemon before is seen in sysfs. */
+	/* Discard the events queued for the previous daemon. sysfs shows their result. */
 	while (recv(all->event_fd, &byte, sizeof(byte), MSG_DONTWAIT) >= 0 || errno == ENOBUFS)
 		;
 	result = sd_event_add_io(all->event, &all->event_source, all->event_fd, EPOLLIN,
@@ -185,11 +185,11 @@ void listen_close(struct netlink_sessions *all)
 	all->event_fd = -1;
 }
 
-/* ---- words were lost ---- */
+/* ---- resync after lost events ---- */
 
 struct resync_row {
 	uint32_t sid;
-	uint32_t nexus; /* at the time of asking; 0: not attached */
+	uint32_t nexus; /* when the resync started; 0 if not attached */
 	enum sysfs_session state;
 };
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A login to a session that the kernel keeps. The kernel numbers its commands where nobody sees
- * it, so the Login PDUs must be its own: they go out by SEND_PDU and come back as events.
+ * Log in again on an existing kernel session. The kernel does not expose its command sequence
+ * numbers, so the Login PDUs must go through it: they are sent with SEND_PDU and received as
+ * events.
  */
 #include "session.h"
 
@@ -45,13 +46,13 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 {
 	struct netlink_session_login *login = &session->login;
 
-	/* What came before belongs to the connection that was. */
+	/* Process the queued events first, because they belong to the previous connection. */
 	listen_drain(session->all);
 	if (session->state != NETLINK_SESSION_OPENING)
 		return;
 	if (job->result < 0) {
 		session->state = NETLINK_SESSION_LOGIN;
-		/* Perhaps there is no such session any more. */
+		/* The session may no longer exist. */
 		listen_resync(session->all);
 		login_broke(session, &job->fault);
 		return;
@@ -92,13 +93,13 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 		return fault_set(fault, -error, "cannot begin a login: %s", strerror(error));
 	}
 	connection_prepare(fd, &session->timers);
-	/* Until the kernel has let go of the old connection it takes no other one. */
+	/* The kernel accepts a new connection only after it has released the old one. */
 	netlink_stop(&job->batch, session->sid, NETLINK_STOP_RECOVER);
 	netlink_bind(&job->batch, session->sid, copy);
 	session->state = NETLINK_SESSION_OPENING;
 	session->login.events = events;
 	session->login.owner = owner;
-	job->fd = copy; /* the number in the batch stays ours until it was bound */
+	job->fd = copy; /* keeps the descriptor in the batch open until it is bound */
 	job_submit(job);
 	return 0;
 }

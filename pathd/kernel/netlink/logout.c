@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How a session ends. In order: commands finish, its disks are removed (unless the session is
- * kept), Logout, and the kernel's session is destroyed (likewise). Each step has its time limit.
- * Commands that do not finish end with the connection, as in any loss: after a Logout the target may
- * still carry them out, and LIO would let the next login not wait for that.
+ * Log out and destroy a session. The steps, each with a timeout, are: wait for outstanding
+ * commands, remove the disks, send Logout, and destroy the kernel session. If the session is kept,
+ * the disks and the kernel session stay.
+ *
+ * If commands do not complete, the connection is dropped as in a failure instead of logged out. The
+ * target could still execute them after a Logout, and LIO would not make the next login wait for
+ * them.
  */
 #include "session.h"
 
@@ -13,11 +16,14 @@
 #include "base/array.h"
 #include "pathd/iscsi-pdu.h"
 
-#define DRAIN_LOOK_MS 5     /* our limit: while commands finish, and after the maps were told */
-#define UNBIND_MAX_MS 5000  /* our limit: disks flush their caches */
+/*
+ * Our own limit: the poll interval for outstanding commands, and the delay after updating the maps.
+ */
+#define DRAIN_LOOK_MS 5
+#define UNBIND_MAX_MS 5000  /* our own limit; the disks flush their caches */
 #define LOGOUT_MIN_MS 1000U
-#define LOGOUT_MAX_MS 15000U /* as iscsid waits for the Logout Response */
-#define ENDING_LOOK_MS 1000 /* is it gone, when nobody told? */
+#define LOGOUT_MAX_MS 15000U /* iscsid's timeout for the Logout Response */
+#define ENDING_LOOK_MS 1000 /* poll interval, in case the destroy event is lost */
 
 static void run_end(struct netlink_session_job *job)
 {
@@ -65,7 +71,7 @@ void netlink_session_gone(struct netlink_session *session)
 	all->events->gone(all->owner, session_id);
 }
 
-/* The Logout was answered, or will not be. */
+/* Finish the logout after the Logout Response has arrived, or when none will arrive. */
 static void leave_behind(struct netlink_session *session)
 {
 	struct fault fault;
@@ -209,7 +215,10 @@ void logout_on_unbound(struct netlink_session *session)
 		send_logout(session);
 }
 
-/* The rest comes from the timer: no callback from inside a call, and I/O may still be on its way here. */
+/*
+ * The timer performs the remaining steps. Callbacks must not run from inside this call, and I/O may
+ * still be on its way down to the session.
+ */
 void netlink_session_leave(struct netlink_session *session, uint32_t drain_ms)
 {
 	const uint64_t now_ms = netlink_session_now_ms(session->all);
@@ -227,7 +236,7 @@ void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session
 	if (!session)
 		return;
 	session->for_good = !keep;
-	/* Only one that is up has something to wait for. */
+	/* Only a session that is up has commands to wait for. */
 	if (session->state == NETLINK_SESSION_UP)
 		netlink_session_leave(session, drain_ms);
 	else if (!keep)
@@ -250,7 +259,7 @@ void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t sessio
 	case NETLINK_SESSION_LOGIN:
 		netlink_session_end(session);
 		break;
-	case NETLINK_SESSION_STARTING: /* these see ->ending */
+	case NETLINK_SESSION_STARTING: /* these states check ->ending later */
 	case NETLINK_SESSION_DRAINING:
 	case NETLINK_SESSION_UNBINDING:
 	case NETLINK_SESSION_LEAVING:

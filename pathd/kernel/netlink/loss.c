@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How a connection is found dead, and what follows: shutdown() of our descriptor, so that the
- * kernel fails the I/O at once; down(); STOP_CONN, so that it takes another connection.
+ * Detect and handle a dead connection. pathd calls shutdown() on its descriptor, so that the kernel
+ * fails the I/O immediately, and reports down(). It sends STOP_CONN, so that the kernel accepts a
+ * new connection.
  */
 #include "session.h"
 
@@ -16,10 +17,10 @@
 #include "base/cleanup.h"
 #include "pathd/iscsi-pdu.h"
 
-/* TCP's states are the kernel's secret but for this one. include/net/tcp_states.h */
+/* The kernel's headers do not export the TCP states. This one is from include/net/tcp_states.h. */
 #define TCP_STATE_ESTABLISHED 1
 
-/* ---- the end of a connection ---- */
+/* ---- closing a connection ---- */
 
 static void run_unstore(struct netlink_session_job *job)
 {
@@ -30,7 +31,7 @@ static void run_unstore(struct netlink_session_job *job)
 	store_remove(job->all, name);
 }
 
-/* TCP forgets its counters with the connection. */
+/* Add the TCP byte counters to the session's totals, because they are lost with the connection. */
 static void keep_counters(struct netlink_session *session)
 {
 	struct tcp_info info = { 0 };
@@ -43,9 +44,9 @@ static void keep_counters(struct netlink_session *session)
 }
 
 /*
- * shutdown() is what the kernel's initiator notices. But TCP would go on to deliver what is queued,
- * as long as anybody has the socket, and a write that arrives after the map has sent it elsewhere
- * is poison: disconnecting drops the queue, now.
+ * The kernel initiator reacts to shutdown(). However, TCP would keep sending queued data for as
+ * long as the socket has a reference. A write that arrives after the map has resent it on another
+ * path could overwrite newer data. connect() with AF_UNSPEC discards the send queue immediately.
  */
 void connection_close(struct netlink_session *session)
 {
@@ -67,7 +68,7 @@ void netlink_session_stop(struct netlink_session *session,
 {
 	struct netlink_session_job *job = job_new(session->all, session, done);
 
-	/* Without memory login_open() does it. */
+	/* If out of memory, skip it: login_open() also sends STOP_CONN. */
 	if (!job)
 		return;
 	job->run = run_unstore;
@@ -88,7 +89,7 @@ void netlink_session_tell_down(struct netlink_session *session, enum plane_down 
 	all->events->down(all->owner, session->session_id, nexus, reason, fault);
 }
 
-/* Who ended it: TCP knows better than the kernel's initiator, which says "closed" to all of it. */
+/* Refine the cause with SO_ERROR. The kernel initiator reports every TCP failure as "closed". */
 static void ask_tcp(const struct netlink_session *session, enum plane_down *reason,
 		    struct fault *fault)
 {
@@ -98,7 +99,7 @@ static void ask_tcp(const struct netlink_session *session, enum plane_down *reas
 	if (*reason != PLANE_DOWN_RESET || session->fd < 0 ||
 	    getsockopt(session->fd, SOL_SOCKET, SO_ERROR, &error, &length) < 0)
 		return;
-	/* The kernel's initiator itself puts EIO there. */
+	/* EIO is set by the kernel initiator itself and gives no information. */
 	if (error == 0 || error == EIO)
 		return;
 	if (error == ETIMEDOUT) {
@@ -139,7 +140,8 @@ void netlink_session_lost(struct netlink_session *session, enum plane_down reaso
 	case NETLINK_SESSION_LOGIN:
 		login_broke(session, &told);
 		break;
-	case NETLINK_SESSION_OPENING: /* of the connection before; else the login runs out of time */
+	/* The error is from the previous connection. If it is not, the login times out. */
+	case NETLINK_SESSION_OPENING:
 	case NETLINK_SESSION_WAITING:
 	case NETLINK_SESSION_ENDING:
 		break;
@@ -184,9 +186,12 @@ void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_i
 	}
 }
 
-/* ---- silence ---- */
+/* ---- detecting an unresponsive target ---- */
 
-/* Returns false when there is nothing to look at, or the connection is over. */
+/*
+ * Read TCP_INFO. Returns false if there is no socket to read. Sets @closed unless it is
+ * established.
+ */
 static bool take_sample(const struct netlink_session *session, struct watch_sample *sample,
 			bool *closed)
 {
@@ -215,7 +220,7 @@ void netlink_session_watch(struct netlink_session *session)
 	struct watch_sample sample;
 	bool closed;
 
-	/* Adopted without a descriptor: the kernel's timers are all there is. */
+	/* A session that was adopted without its socket relies on the kernel's timers alone. */
 	if (!take_sample(session, &sample, &closed))
 		return;
 	watch_start(&session->watch, session->timers.path_timeout_ms,
@@ -234,7 +239,7 @@ static void send_ping(struct netlink_session *session)
 {
 	const struct iscsi_nop_out nop = {
 		.immediate = true,
-		.itt = 0, /* the kernel puts its own */
+		.itt = 0, /* the kernel assigns the ITT */
 		.ttt = ISCSI_TAG_NONE,
 	};
 	struct netlink_session_job *job = job_new(session->all, session, on_pinged);
@@ -258,7 +263,7 @@ void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t s
 
 	if (!session || session->state != NETLINK_SESSION_UP)
 		return;
-	/* It may have waited through a login: that opened another window. */
+	/* Count only the time since the last login, which opened a new command window. */
 	waited_ms = (uint32_t)MIN_OF(waited_ms, now_ms - session->up_ms);
 	if (waited_ms < session->timers.command_timeout_ms)
 		return;
@@ -266,7 +271,10 @@ void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t s
 	netlink_session_wake(session, now_ms);
 }
 
-/* What waits so long, with nothing outstanding, the target lets nobody send. */
+/*
+ * If a command is overdue although none is outstanding, the target keeps its command window closed.
+ * Fail the connection and return true in that case.
+ */
 static bool is_shut(struct netlink_session *session)
 {
 	const uint32_t waited_ms = session->overdue_ms;

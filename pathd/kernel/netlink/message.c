@@ -24,7 +24,7 @@
 #define AT_ANSWER (HEADER_BYTES + 40) /* union r: 16 bytes */
 #define AT_PAYLOAD (HEADER_BYTES + UEVENT_BYTES)
 
-/* enum iscsi_uevent_e, the kernel's own. */
+/* Values of the kernel's enum iscsi_uevent_e. */
 #define EVENT_RECV_PDU 101
 #define EVENT_CONN_ERROR 102
 #define EVENT_IF_ERROR 103
@@ -62,7 +62,7 @@ static uint32_t get_u32(const uint8_t *at)
 
 /* ---- commands ---- */
 
-/* The message, zeroed, with room for @payload bytes behind the uevent. */
+/* Append a zeroed message with space for @payload bytes after the iscsi_uevent, and return it. */
 static uint8_t *add(struct netlink_batch *batch, enum netlink_command command, size_t payload)
 {
 	const size_t length = AT_PAYLOAD + payload;
@@ -79,7 +79,7 @@ static uint8_t *add(struct netlink_batch *batch, enum netlink_command command, s
 	return at;
 }
 
-/* Most commands name a session and its connection, which is always number 0. */
+/* Most commands start with a session ID and a connection ID. The connection ID is always 0. */
 static uint8_t *add_for(struct netlink_batch *batch, enum netlink_command command, uint32_t sid,
 			size_t payload)
 {
@@ -109,7 +109,7 @@ void netlink_bind(struct netlink_batch *batch, uint32_t sid, int fd)
 	uint8_t *at = add_for(batch, NETLINK_BIND, sid, 0);
 
 	put_u64(at + AT_ASKED + 8, (uint64_t)fd);
-	put_u32(at + AT_ASKED + 16, 1); /* the leading connection */
+	put_u32(at + AT_ASKED + 16, 1); /* is_leading */
 }
 
 void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
@@ -193,9 +193,9 @@ void netlink_batch_assign(struct netlink_batch *batch, uint32_t sid)
 	}
 }
 
-/* ---- what comes back ---- */
+/* ---- replies and events ---- */
 
-/* The length that the message claims must be there and hold a uevent. */
+/* The length in the header must fit in the buffer and cover an iscsi_uevent. */
 static int check_message(const uint8_t *bytes, size_t length, struct fault *fault)
 {
 	if (length < AT_PAYLOAD || get_u32(bytes + AT_LENGTH) < AT_PAYLOAD ||
@@ -223,7 +223,7 @@ int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_comma
 	else if (command == NETLINK_BIND || command == NETLINK_START ||
 		 command == NETLINK_SEND_PDU)
 		told = (int)get_u32(bytes + AT_ANSWER);
-	/* An error without its number is one all the same. */
+	/* Report an error that has no valid errno as -EIO. */
 	if (told > 0 || (event == EVENT_IF_ERROR && told == 0))
 		told = -EIO;
 	out->result = told;
@@ -234,7 +234,7 @@ int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_comma
 	return 0;
 }
 
-/* The kernel pads what follows the BHS; the BHS tells how much of it is data. */
+/* The kernel pads the data, so take its length from the DataSegmentLength in the BHS. */
 static int decode_pdu(const uint8_t *bytes, struct netlink_event *out, struct fault *fault)
 {
 	const size_t room = get_u32(bytes + AT_LENGTH) - AT_PAYLOAD;
@@ -279,11 +279,11 @@ int netlink_event_decode(const uint8_t *bytes, size_t length, struct netlink_eve
 		out->sid = get_u32(bytes + AT_ANSWER);
 		break;
 	case EVENT_DESTROY_SESSION:
-		/* The only one that has the host first. */
+		/* Only this event has the host number before the session ID. */
 		out->kind = NETLINK_EVENT_DESTROYED;
 		out->sid = get_u32(bytes + AT_ANSWER + 4);
 		break;
-	default: /* a kernel newer than this: not for us */
+	default: /* ignore events of newer kernels */
 		break;
 	}
 	return 0;

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Messages of NETLINK_ISCSI: batches of commands out, replies and events in. Pure: bytes only.
- * A message is a struct nlmsghdr (16 bytes), the iscsi_uevent (56 bytes) and what follows it, all
- * in the machine's byte order. Replies carry no number: they are matched by their order.
+ * Encode batches of NETLINK_ISCSI commands, and decode replies and events. These functions do no
+ * I/O.
+ * A message consists of a struct nlmsghdr (16 bytes), a struct iscsi_uevent (56 bytes) and a
+ * payload, all in host byte order. Replies have no sequence number, so they are matched by their
+ * order.
  * Source: Linux include/scsi/iscsi_if.h (struct iscsi_uevent, enum iscsi_uevent_e, iscsi_param).
  */
 #pragma once
@@ -13,12 +15,13 @@
 
 struct fault;
 
-#define NETLINK_BATCH_BYTES 16384   /* our limit: a login of 8 KiB, or all parameters, fit twice */
-#define NETLINK_BATCH_MESSAGES 64   /* our limit; the kernel keeps about 270 replies unread */
-#define NETLINK_MESSAGE_MAX 16384   /* our limit: bytes of one event; a PDU has 8 KiB of data */
-#define NETLINK_PDU_DATA_MAX 8192   /* bytes; iscsi_alloc_mgmt_task() takes no more */
+/* Our own limit: about twice the size of an 8 KiB Login PDU or of all parameters. */
+#define NETLINK_BATCH_BYTES 16384
+#define NETLINK_BATCH_MESSAGES 64   /* our own limit; the kernel buffers about 270 replies */
+#define NETLINK_MESSAGE_MAX 16384   /* our own limit per event; a PDU has 8 KiB of data */
+#define NETLINK_PDU_DATA_MAX 8192   /* bytes; the limit of iscsi_alloc_mgmt_task() */
 
-/** What is asked; a reply and its nlmsg_type have the same number. */
+/** Command codes. The reply to a command, and its nlmsg_type, use the same code. */
 enum netlink_command {
 	NETLINK_CREATE_SESSION = 11,
 	NETLINK_CREATE_CONNECTION = 13,
@@ -29,17 +32,17 @@ enum netlink_command {
 	NETLINK_STOP = 18,
 	NETLINK_SEND_PDU = 19,
 	NETLINK_UNBIND_SESSION = 27,
-	NETLINK_DESTROY_SESSION = 43, /* ASYNC: the kernel's workqueue removes it, then event 104 */
+	NETLINK_DESTROY_SESSION = 43, /* asynchronous, on a kernel workqueue; event 104 follows */
 };
 
-/** Names of the kernel's enum iscsi_param; values are ASCII. */
+/** Values of the kernel's enum iscsi_param. Parameter values are passed as ASCII text. */
 enum netlink_parameter {
 	NETLINK_MAX_RECV_LENGTH = 0,
 	NETLINK_MAX_SEND_LENGTH = 1,
 	NETLINK_HEADER_DIGEST = 2,
 	NETLINK_DATA_DIGEST = 3,
 	NETLINK_INITIAL_R2T = 4,
-	NETLINK_MAX_R2T = 5, /* a power of two */
+	NETLINK_MAX_R2T = 5, /* must be a power of two */
 	NETLINK_IMMEDIATE_DATA = 6,
 	NETLINK_FIRST_BURST = 7,
 	NETLINK_MAX_BURST = 8,
@@ -57,80 +60,86 @@ enum netlink_parameter {
 	NETLINK_LUN_RESET_TIMEOUT = 28,
 	NETLINK_PING_TIMEOUT = 30,
 	NETLINK_RECEIVE_TIMEOUT = 31,
-	NETLINK_INTERFACE_NAME = 32, /* free text, kept for us: see parameters.h */
+	NETLINK_INTERFACE_NAME = 32, /* free text; holds our session mark (parameters.h) */
 	NETLINK_INITIATOR_NAME = 34,
 	NETLINK_TARGET_RESET_TIMEOUT = 35,
 };
 
 enum netlink_stop {
-	NETLINK_STOP_TERMINATE = 1, /* for good */
-	NETLINK_STOP_RECOVER = 3,   /* the session waits for another connection */
+	NETLINK_STOP_TERMINATE = 1, /* permanent */
+	NETLINK_STOP_RECOVER = 3,   /* the session waits for a new connection */
 };
 
-/** Commands for one sendmsg(). Zero ->length and ->count begin an empty one. */
+/** Commands for one sendmsg() call. Set ->length and ->count to zero to start an empty batch. */
 struct netlink_batch {
 	size_t length; /* bytes used */
-	size_t count;  /* messages */
+	size_t count;  /* number of messages */
 	enum netlink_command commands[NETLINK_BATCH_MESSAGES];
 	uint8_t bytes[NETLINK_BATCH_BYTES];
 };
 
-/* Each adds one message; that it fits is the caller's to know (assert). */
+/* Each of these functions appends one message. The caller must ensure that it fits (asserted). */
 void netlink_create_session(struct netlink_batch *batch, uint32_t initial_cmd_sn,
 			    uint16_t commands_max, uint16_t queue_depth);
 void netlink_create_connection(struct netlink_batch *batch, uint32_t sid);
 void netlink_bind(struct netlink_batch *batch, uint32_t sid, int fd);
-/** @value: printable, shorter than 1024 bytes */
+/** Set a parameter. @value must be printable and shorter than 1024 bytes. */
 void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
 		      const char *value);
 void netlink_set_number(struct netlink_batch *batch, uint32_t sid,
 			enum netlink_parameter parameter, uint32_t value);
 void netlink_start(struct netlink_batch *batch, uint32_t sid);
 void netlink_stop(struct netlink_batch *batch, uint32_t sid, enum netlink_stop how);
-/** @pdu: BHS and padded data, 48 .. 48 + NETLINK_PDU_DATA_MAX bytes */
+/** Send a PDU. @pdu is the BHS and the padded data, 48 .. 48 + NETLINK_PDU_DATA_MAX bytes. */
 void netlink_send_pdu(struct netlink_batch *batch, uint32_t sid, const uint8_t *pdu,
 		      size_t length);
 void netlink_unbind_session(struct netlink_batch *batch, uint32_t sid);
 void netlink_destroy_connection(struct netlink_batch *batch, uint32_t sid);
 void netlink_destroy_session(struct netlink_batch *batch, uint32_t sid);
 
-/** Write the transport's handle, known late, into all messages. */
+/** Write the transport handle into all messages. It is not known yet when they are built. */
 void netlink_batch_address(struct netlink_batch *batch, uint64_t transport);
 
-/** Write the session's number, known late, into all messages; not for CREATE_SESSION. */
+/**
+ * Write the session ID into all messages, for a batch that was built before the session existed.
+ * The batch must not contain CREATE_SESSION.
+ */
 void netlink_batch_assign(struct netlink_batch *batch, uint32_t sid);
 
-/** The answer to one command. */
+/** The reply to one command. */
 struct netlink_reply {
 	int result;         /* 0, or the kernel's negative errno */
 	uint32_t sid;       /* valid after CREATE_SESSION */
 	uint32_t host;      /* valid after CREATE_SESSION */
 };
 
-/** netlink_reply_decode - one message from the command socket. Returns 0 or -EBADMSG. */
+/** netlink_reply_decode - decode a message from the command socket. Returns 0 or -EBADMSG. */
 int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_command command,
 			 struct netlink_reply *out, struct fault *fault);
 
 enum netlink_event_kind {
-	NETLINK_EVENT_OTHER, /* of no interest */
+	NETLINK_EVENT_OTHER, /* an event that pathd ignores */
 	NETLINK_EVENT_PDU,
 	NETLINK_EVENT_ERROR,   /* a connection failed */
-	NETLINK_EVENT_CREATED, /* a session; somebody's */
-	NETLINK_EVENT_UNBOUND, /* its SCSI target is removed */
+	NETLINK_EVENT_CREATED, /* any program created a session */
+	NETLINK_EVENT_UNBOUND, /* the session's SCSI target was removed */
 	NETLINK_EVENT_DESTROYED,
 };
 
 struct netlink_event {
 	enum netlink_event_kind kind;
 	uint32_t sid;
-	uint32_t error;     /* ERROR: see netlink-errors.h */
-	const uint8_t *pdu; /* PDU: points into the message; BHS and data, not padded */
-	size_t pdu_length;  /* 48 and more; as the DataSegmentLength says */
+	uint32_t error;     /* ERROR: see errors.h */
+	const uint8_t *pdu; /* PDU: BHS and unpadded data; points into the message */
+	size_t pdu_length;  /* 48 plus the DataSegmentLength */
 };
 
-/** netlink_event_decode - one message from group 1. Returns 0 or -EBADMSG. */
+/** netlink_event_decode - decode a message from multicast group 1. Returns 0 or -EBADMSG. */
 int netlink_event_decode(const uint8_t *bytes, size_t length, struct netlink_event *out,
 			 struct fault *fault);
 
-/** The message begins another one at this offset, or ends: returns the bytes to skip, >= 16. */
+/**
+ * Return the offset of the next message in @bytes, which is at least 16. Returns @length if this is
+ * the last message or its header is invalid.
+ */
 size_t netlink_message_step(const uint8_t *bytes, size_t length);

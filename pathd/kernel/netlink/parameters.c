@@ -9,8 +9,8 @@
 #include "kernel/sessions.h"
 
 #define MARK "pathd:"
-#define KERNEL_COMMANDS_MAX 4096 /* ISCSI_TOTAL_CMDS_MAX of libiscsi */
-#define KERNEL_COMMANDS_KEPT 15  /* ISCSI_MGMT_CMDS_MAX: not for SCSI */
+#define KERNEL_COMMANDS_MAX 4096 /* ISCSI_TOTAL_CMDS_MAX in the kernel's libiscsi */
+#define KERNEL_COMMANDS_KEPT 15  /* ISCSI_MGMT_CMDS_MAX: not available for SCSI */
 
 char *netlink_session_mark_format(const struct netlink_session_mark *mark,
 				  char text[NETLINK_SESSION_MARK_SIZE])
@@ -99,7 +99,10 @@ void parameters_add_timers(struct netlink_batch *batch, uint32_t sid,
 			   whole_seconds(timers->nop_interval_ms));
 }
 
-/* The kernel's R2T pool is made of powers of two; more than agreed is room, not a promise. */
+/*
+ * The size of the kernel's R2T pool must be a power of two. Rounding up only adds capacity; it does
+ * not change the negotiated limit.
+ */
 static uint32_t power_of_two(uint32_t count)
 {
 	uint32_t power = 1;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the kernel is told about a session, and what of it says later whose session it was. Pure.
- * The kernel keeps the text of its IFACE_NAME for us over our restart; neither the ISID nor the
- * TSIH of a session can be read from it otherwise. Secrets are never given to the kernel: it shows
- * them in sysfs.
+ * Build the parameters that pathd sets on a kernel session. These functions do no I/O.
+ *
+ * pathd stores a "session mark" in the IFACE_NAME parameter. The kernel keeps this text across
+ * daemon restarts, so it identifies the sessions that pathd created. There is no other way to read
+ * the ISID or TSIH of a session from the kernel. CHAP secrets are never passed to the kernel,
+ * because it would expose them in sysfs.
  */
 #pragma once
 
@@ -15,40 +17,51 @@
 
 #define NETLINK_SESSION_MARK_SIZE (40 + PLANE_FROM_SIZE)
 
-/** What our mark says. */
+/** The content of a session mark. */
 struct netlink_session_mark {
 	struct iscsi_isid isid;
 	uint16_t slot;
 	uint16_t tsih;
-	char from[PLANE_FROM_SIZE]; /* the interface that it is bound to, as it was said; "": none */
+	char from[PLANE_FROM_SIZE]; /* the bound interface, as configured; "" if none */
 };
 
-/** netlink_session_mark_format - "pathd:80a1b2c30000:0:0001", ":eth0" behind it if bound. Returns @text. */
+/**
+ * netlink_session_mark_format - format a mark such as "pathd:80a1b2c30000:0:0001".
+ *
+ * The interface of a bound session is appended, as in ":eth0". Returns @text.
+ */
 char *netlink_session_mark_format(const struct netlink_session_mark *mark,
 				  char text[NETLINK_SESSION_MARK_SIZE]);
 
-/** netlink_session_mark_parse - false: not ours; @out is untouched then. */
+/**
+ * netlink_session_mark_parse - parse a session mark.
+ *
+ * Returns false, and leaves @out unchanged, if @text is not a mark of pathd.
+ */
 bool netlink_session_mark_parse(const char *text, struct netlink_session_mark *out);
 
-/** Sizes of the kernel's queues: powers of two in all, and how many of these to one unit. */
+/** Kernel queue sizes: commands per session (a power of two), and commands per LUN. */
 struct netlink_session_depth {
-	uint16_t commands_max; /* 32 .. 4096; the kernel keeps 15 of them to itself */
+	uint16_t commands_max; /* 32 .. 4096; the kernel reserves 15 for itself */
 	uint16_t queue_depth;
 };
 struct netlink_session_depth netlink_session_depth_of(uint32_t slots);
 
-/** Add who the session is: names, portal, mark. */
+/** Append the parameters that identify the session: iSCSI names, portal and session mark. */
 void parameters_add_names(struct netlink_batch *batch, uint32_t sid,
 			  const struct plane_session_names *names,
 			  const struct iscsi_negotiated *negotiated);
 
-/** Add the kernel's timers: whole seconds, rounded up; a backstop of our own. */
+/**
+ * Append the kernel's timeouts, rounded up to whole seconds. They are a backstop for pathd's
+ * timers.
+ */
 void parameters_add_timers(struct netlink_batch *batch, uint32_t sid,
 			   const struct plane_session_timers *timers);
 
-/** Add what the login agreed upon. */
+/** Append the parameters that were negotiated at login. */
 void parameters_add_negotiated(struct netlink_batch *batch, uint32_t sid,
 			       const struct iscsi_negotiated *negotiated);
 
-/** May this message fail without harm? Older kernels do not know all. */
+/** Return true if the failure of message @index is harmless: older kernels lack some parameters. */
 bool parameters_optional(const struct netlink_batch *batch, size_t index, int result);

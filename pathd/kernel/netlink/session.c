@@ -51,7 +51,7 @@ void netlink_session_sleep(struct netlink_session *session)
 	sd_event_source_set_enabled(session->timer, SD_EVENT_OFF);
 }
 
-/* ---- the table ---- */
+/* ---- session table ---- */
 
 struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id,
 					    struct fault *fault)
@@ -151,7 +151,9 @@ static void finish_job(struct pool_job *pool_job)
 	all->jobs--;
 	if (job->done && !all->closing && !(session && session->released))
 		job->done(session, job);
-	/* Only now: it may have been released in there, and looked at afterwards. */
+	/*
+	 * Drop the count only now: done() may release the session and still access it afterwards.
+	 */
 	if (session && --session->jobs == 0 && session->released)
 		netlink_session_free(session);
 	job_free(job);
@@ -179,7 +181,10 @@ struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink
 
 	if (!job)
 		return NULL;
-	/* Not the big ones: replies and the batch's bytes are written before they are read. */
+	/*
+	 * Do not clear the large arrays. The replies and the batch are written before they are
+	 * read.
+	 */
 	memset(job, 0, offsetof(struct netlink_session_job, batch));
 	job->batch.length = 0;
 	job->batch.count = 0;

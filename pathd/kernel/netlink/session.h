@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The inside of pathd/kernel/netlink: one struct netlink_session for each session of the kernel that is
- * ours, its state, and the jobs that the executor does for it. Loop thread, but for job->run().
+ * Internals of pathd/kernel/netlink. There is one struct netlink_session for each kernel session
+ * that pathd manages. Netlink commands can block, so they run as jobs in the executor thread.
+ * Everything except job->run() runs in the loop thread.
  */
 #pragma once
 
@@ -18,60 +19,60 @@
 #define NETLINK_SESSION_BUCKETS 256
 
 enum netlink_session_state {
-	NETLINK_SESSION_STARTING, /* the executor makes it, or starts its connection */
+	NETLINK_SESSION_STARTING, /* the executor is creating it or starting its connection */
 	NETLINK_SESSION_UP,
-	NETLINK_SESSION_DRAINING,  /* a logout waits for commands to finish */
-	NETLINK_SESSION_UNBINDING, /* its disks are removed, then comes the logout */
-	NETLINK_SESSION_LEAVING,   /* the Logout is sent */
-	NETLINK_SESSION_WAITING,   /* without a connection: for login_open() */
-	NETLINK_SESSION_OPENING,   /* a socket is bound for a login */
-	NETLINK_SESSION_LOGIN,     /* Login PDUs travel */
-	NETLINK_SESSION_ENDING,    /* the kernel's session is being destroyed */
+	NETLINK_SESSION_DRAINING,  /* logout: waiting for commands to complete */
+	NETLINK_SESSION_UNBINDING, /* logout: removing the disks */
+	NETLINK_SESSION_LEAVING,   /* logout: waiting for the Logout Response */
+	NETLINK_SESSION_WAITING,   /* no connection; waiting for login_open() */
+	NETLINK_SESSION_OPENING,   /* binding a socket for a login */
+	NETLINK_SESSION_LOGIN,     /* exchanging Login PDUs */
+	NETLINK_SESSION_ENDING,    /* destroying the kernel session */
 };
 
-/** A loss that came while something else had to end first. */
+/** A connection failure whose handling is deferred until the running job has finished. */
 struct netlink_session_loss {
 	bool happened;
 	enum plane_down reason;
-	struct fault fault; /* valid if it happened */
+	struct fault fault; /* valid if ->happened */
 };
 
-/** A login whose PDUs travel through the kernel. */
+/** A login whose PDUs are sent and received through the kernel. */
 struct netlink_session_login {
-	const struct plane_login_events *events; /* NULL: nobody listens */
+	const struct plane_login_events *events; /* NULL if no login is open */
 	void *owner;
-	uint8_t task_tag[4];  /* of the last request; the kernel sends its own instead */
-	struct list requests; /* struct netlink_session_job: given before the socket was bound */
+	uint8_t task_tag[4];  /* ITT of the last request; the kernel substitutes its own */
+	struct list requests; /* struct netlink_session_job; PDUs queued until the bind */
 };
 
 struct netlink_session {
 	struct netlink_sessions *all;
 	struct list by_sid;
 	uint32_t session_id;
-	uint32_t sid;  /* the kernel's number; valid while ->known */
-	uint32_t host; /* likewise */
+	uint32_t sid;  /* the kernel's session ID; valid if ->known */
+	uint32_t host; /* SCSI host number; valid if ->known */
 	bool known;
 	enum netlink_session_state state;
-	uint32_t nexus;    /* attached under this number; 0: not attached */
-	bool ending;       /* destroy it as soon as that can be */
-	bool for_good;     /* so when the commands of a logout have ended */
-	bool released;     /* out of the tables; freed with its last job */
-	unsigned int jobs; /* of the executor */
+	uint32_t nexus;    /* nexus number given at attach; 0 if not attached */
+	bool ending;       /* destroy the session as soon as possible */
+	bool for_good;     /* destroy it when the logout has drained its commands */
+	bool released;     /* removed from the tables; freed after its last job */
+	unsigned int jobs; /* executor jobs in flight */
 	struct plane_session_names names;
 	struct plane_session_timers timers;
 	uint32_t hold_s;
-	struct netlink_session_loss loss; /* while STARTING */
+	struct netlink_session_loss loss; /* failure during STARTING */
 	struct netlink_session_login login;
-	int fd;      /* our dup of the kernel's socket; -1: adopted without one */
-	int busy_fd; /* sysfs: commands outstanding; -1: none */
-	unsigned int interface; /* of our end; 0: unknown */
+	int fd;      /* our duplicate of the kernel's socket; -1 if adopted without it */
+	int busy_fd; /* sysfs host_busy (commands outstanding), or -1 */
+	unsigned int interface; /* index of the local interface; 0 if unknown */
 	struct silence_watch watch;
 	uint64_t up_ms;      /* when ->state became UP */
-	uint32_t overdue_ms; /* a command waits for so long: to be looked at; 0: none does */
-	sd_event_source *timer;  /* what it is for follows from ->state */
-	uint64_t deadline_ms;    /* DRAINING: of the logout */
+	uint32_t overdue_ms; /* wait time of an overdue command to check; 0 if none */
+	sd_event_source *timer;  /* its purpose depends on ->state */
+	uint64_t deadline_ms;    /* DRAINING: when to stop waiting */
 	struct {
-		uint64_t bytes_in; /* of connections that have ended */
+		uint64_t bytes_in; /* totals of closed connections */
 		uint64_t bytes_out;
 		uint64_t pings;
 		uint64_t aborts;
@@ -80,43 +81,43 @@ struct netlink_session {
 	} counters;
 };
 
-/** Work for the executor. */
+/** A job for the executor thread. */
 struct netlink_session_job {
 	struct pool_job job;
 	struct netlink_sessions *all;
-	struct netlink_session *session; /* NULL: for none */
-	struct list node;        /* while it waits for a socket to be bound */
-	/** In the executor. */
+	struct netlink_session *session; /* may be NULL */
+	struct list node;        /* in login.requests until the socket is bound */
+	/** Runs in the executor thread. */
 	void (*run)(struct netlink_session_job *job);
-	/** In the loop; the job is freed afterwards. May be NULL. */
+	/** Runs in the loop thread; the job is freed afterwards. May be NULL. */
 	void (*done)(struct netlink_session *session, struct netlink_session_job *job);
-	int result; /* 0, or the code of ->fault */
+	int result; /* 0, or the errno in ->fault */
 	struct fault fault;
-	/* As far as the job needs them: */
-	uint32_t cmd_sn; /* to make a session with */
+	/* Each kind of job uses only some of the following fields. */
+	uint32_t cmd_sn; /* initial CmdSN of a new session */
 	struct netlink_session_depth depth;
 	uint32_t sid;
 	uint32_t host;
 	uint32_t hold_s;
-	int fd; /* owned; -1: none */
+	int fd; /* owned by the job; -1 if none */
 	unsigned int interface;
 	enum sysfs_session state;
-	char peer[SYSFS_PEER_SIZE]; /* to find the interface by, when there is no descriptor */
+	char peer[SYSFS_PEER_SIZE]; /* used to find the interface if ->fd is -1 */
 	struct netlink_batch batch;
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
 };
 
-/** A connection that failed before we knew its session's number. */
+/** A connection error that arrived before pathd knew the ID of the new session. */
 struct netlink_session_stray {
 	uint32_t sid;
 	uint32_t error;
 };
 #define NETLINK_SESSION_STRAYS 64
 
-/** What was there at the start. */
+/** A kernel session that existed when the daemon started. */
 struct netlink_session_found {
 	struct sysfs_details details;
-	int fd; /* from the service manager's store; -1 */
+	int fd; /* from the service manager's fd store, or -1 */
 	bool taken;
 };
 
@@ -125,8 +126,8 @@ struct netlink_sessions {
 	const struct netlink_sessions_events *events;
 	void *owner;
 	struct pool *executor;
-	struct command_socket *command; /* the executor's */
-	bool store_hangs; /* the executor's: the service manager did not read the last message */
+	struct command_socket *command; /* executor thread only */
+	bool store_hangs; /* executor only: the service manager did not read the last message */
 	unsigned int jobs;
 	bool closing;
 	int event_fd;
@@ -135,7 +136,7 @@ struct netlink_sessions {
 	sd_event_source *route_source;
 	sd_event_source *resync_timer;
 	bool resyncing;
-	bool resync_again; /* more words were lost meanwhile */
+	bool resync_again; /* more events were lost during the resync */
 	struct netlink_session_stray strays[NETLINK_SESSION_STRAYS];
 	size_t stray_next;
 	struct netlink_session_found *found;
@@ -144,26 +145,26 @@ struct netlink_sessions {
 	struct netlink_session *by_id[PLANE_SESSIONS_MAX];
 };
 
-/* ---- session.c: the table and the jobs ---- */
+/* ---- session.c: session table and jobs ---- */
 
 struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id,
 					    struct fault *fault);
 struct netlink_session *netlink_session_find(const struct netlink_sessions *all,
 					     uint32_t session_id);
 struct netlink_session *netlink_session_by_sid(const struct netlink_sessions *all, uint32_t sid);
-/** The kernel's number is known from now on. */
+/** Record the kernel's session ID and SCSI host number. */
 void netlink_session_register(struct netlink_session *session, uint32_t sid, uint32_t host);
-/** Out of all tables; the memory goes with the last job. */
+/** Remove the session from all tables. It is freed when its last job has finished. */
 void netlink_session_release(struct netlink_session *session);
 void netlink_session_free(struct netlink_session *session);
 
-/** A job whose ->run runs ->batch, whatever comes of it. NULL: no memory. */
+/** Allocate a job whose default ->run sends ->batch. Returns NULL if out of memory. */
 struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink_session *session,
 				    void (*done)(struct netlink_session *session,
 						 struct netlink_session_job *job));
 void job_submit(struct netlink_session_job *job);
 void job_free(struct netlink_session_job *job);
-/** Run the batch; ->result and ->fault say how the first message that must not fail failed. */
+/** Send ->batch. The first failure of a required message is stored in ->result and ->fault. */
 void job_run_batch(struct netlink_session_job *job);
 
 uint64_t netlink_session_now_ms(const struct netlink_sessions *all);
@@ -172,32 +173,40 @@ void netlink_session_sleep(struct netlink_session *session);
 
 /* ---- hold.c ---- */
 
-/** Tell the kernel ->hold_s. @shorter: also for I/O that it holds now. */
+/**
+ * Set the kernel's recovery_tmo to ->hold_s.
+ * @shorter: the value decreased, so apply it also to the I/O that the kernel is holding now
+ */
 void hold_tell(struct netlink_session *session, bool shorter);
 
 /* ---- attach.c ---- */
 
-/** Socket options that the kernel keeps when it has the socket. */
+/**
+ * Set the TCP options of a connection. They stay in effect when the kernel takes over the socket.
+ */
 void connection_prepare(int fd, const struct plane_session_timers *timers);
-/** It carries I/O from now on: watch it, tell it. */
+/** Enter the UP state: start monitoring the connection and call attached(). */
 void netlink_session_up(struct netlink_session *session);
 
 /* ---- login.c ---- */
 
 void login_on_pdu(struct netlink_session *session, const uint8_t *pdu, size_t length);
-/** The connection under the login broke. */
+/** Report to the owner of the login that its connection failed. */
 void login_broke(struct netlink_session *session, const struct fault *fault);
-/** Forget the listener and what was not sent. */
+/** Stop the login callbacks and drop the unsent requests. */
 void login_forget(struct netlink_session *session);
 
-/* ---- loss.c: how a connection ends ---- */
+/* ---- loss.c: connection failure ---- */
 
-/** It is lost: once down(), and the kernel fails its I/O. Nothing if it is not up. */
+/**
+ * Handle a failed connection: close it, so that the kernel fails its I/O, and call down() once. If
+ * the session is still starting, this is deferred. Does nothing if it has no connection.
+ */
 void netlink_session_lost(struct netlink_session *session, enum plane_down reason,
 			  const struct fault *fault);
-/** Our descriptor goes, and with it the connection. */
+/** Abort the TCP connection and close our descriptor. */
 void connection_close(struct netlink_session *session);
-/** Let the kernel give up the connection. */
+/** Make the kernel release the connection (STOP_CONN), but keep the session. */
 void netlink_session_stop(struct netlink_session *session,
 			  void (*done)(struct netlink_session *session,
 				       struct netlink_session_job *job));
@@ -206,48 +215,55 @@ void netlink_session_tell_down(struct netlink_session *session, enum plane_down 
 void netlink_session_watch(struct netlink_session *session);
 void netlink_session_look(struct netlink_session *session);
 
-/* ---- logout.c: how a session ends ---- */
+/* ---- logout.c: logout and session removal ---- */
 
 void netlink_session_leave(struct netlink_session *session, uint32_t drain_ms);
 void netlink_session_end(struct netlink_session *session);
-/** The kernel's session is no more. */
+/** Handle the removal of the kernel session: report it and release @session. */
 void netlink_session_gone(struct netlink_session *session);
 void logout_on_answer(struct netlink_session *session, const uint8_t *pdu);
 void logout_on_unbound(struct netlink_session *session);
 void logout_on_timer(struct netlink_session *session);
 
-/* ---- listen.c: what the kernel says ---- */
+/* ---- listen.c: kernel events ---- */
 
 int listen_open(struct netlink_sessions *all, int stored_fd, struct fault *fault);
 void listen_close(struct netlink_sessions *all);
-/** Handle all that is there now. */
+/** Process all pending events. */
 void listen_drain(struct netlink_sessions *all);
-/** Compare what we believe with sysfs: words were lost. */
+/** Compare the state of all sessions with sysfs, because events may have been lost. */
 void listen_resync(struct netlink_sessions *all);
 
 /* ---- carrier.c ---- */
 
 int carrier_open(struct netlink_sessions *all, struct fault *fault);
 void carrier_close(struct netlink_sessions *all);
-/** The interface of our end of the connection, or 0. May be called by the executor. */
+/**
+ * Return the index of the local interface of a socket, or 0. May be called from the executor
+ * thread.
+ */
 unsigned int carrier_interface(int fd);
-/** The same for a connection of which only the numeric address of its other end is known. */
+/** Like carrier_interface(), for a connection of which only the numeric peer address is known. */
 unsigned int carrier_interface_to(const char *peer);
 
-/* ---- store.c: the service manager keeps descriptors over a restart ---- */
+/* ---- store.c: the service manager's file descriptor store, which survives a restart ---- */
 
 /**
- * For the executor and for set-up: may block for a second. What the service manager does not take by
- * then it does not keep: the next daemon has the session without its descriptor.
+ * Add @fd to the store. May block for a second, so call it only from the executor or during setup.
+ * If the service manager has not accepted the descriptor by then, it is not stored, and the next
+ * daemon adopts the session without it.
  */
 void store_put(struct netlink_sessions *all, const char *name, int fd);
 void store_remove(struct netlink_sessions *all, const char *name);
 void store_name(uint32_t sid, char name[32]);
-/** What it kept: @visit owns @fd. */
+/** Call @visit for each stored descriptor. @visit takes ownership of @fd. */
 void store_visit(void (*visit)(void *owner, const char *name, int fd), void *owner);
 
 /* ---- adopt.c ---- */
 
-/** Listen, note what is there, end what nobody can use. Blocks; before the executor runs. */
+/**
+ * Start listening for events, record the existing sessions and destroy the unusable ones. Blocks;
+ * call it before the executor starts.
+ */
 int adopt_open(struct netlink_sessions *all, struct fault *fault);
 void adopt_close(struct netlink_sessions *all);

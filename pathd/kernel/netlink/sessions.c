@@ -10,8 +10,9 @@
 #include "base/cleanup.h"
 #include "kernel/module.h"
 
-#define EXECUTOR_WAIT_MS 3000 /* our limit: a command that hangs in the kernel is left behind */
-#define RESYNC_AFTER_US 1000000 /* what broke while nobody listened shows in sysfs by then */
+#define EXECUTOR_WAIT_MS 3000 /* our own limit; then a hung netlink command is abandoned */
+/* By this time, sysfs shows the failures that occurred while no daemon was listening. */
+#define RESYNC_AFTER_US 1000000
 
 /* ---- open and close ---- */
 
@@ -27,7 +28,7 @@ static int open_command(struct netlink_sessions *sessions, struct fault *fault)
 
 	if (result < 0)
 		return result;
-	/* Only for digests; a kernel that has it built in says so or nothing. */
+	/* Only digests need this module. Ignore errors, because it may be built into the kernel. */
 	module_load("crc32c", NULL);
 	sessions->command = calloc(1, sizeof(*sessions->command));
 	if (!sessions->command)
@@ -93,7 +94,7 @@ void netlink_sessions_close(struct netlink_sessions *sessions)
 			netlink_session_free(sessions->by_id[i]);
 	}
 	adopt_close(sessions);
-	/* A command that still hangs in the kernel needs both of these. */
+	/* A command that still hangs in the kernel uses the socket and @sessions, so leak both. */
 	if (sessions->jobs > 0)
 		return;
 	if (sessions->command)
@@ -102,7 +103,7 @@ void netlink_sessions_close(struct netlink_sessions *sessions)
 	free(sessions);
 }
 
-/* ---- the small ones ---- */
+/* ---- timers, accessors and statistics ---- */
 
 void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session_id,
 			     const struct plane_session_timers *timers)

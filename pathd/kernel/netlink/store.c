@@ -8,14 +8,18 @@
 
 #include "notify.h"
 
-#define PATIENCE_MS 1000 /* our limit: for the service manager, which may wait for a disk of ours */
+/* Our own limit. The service manager may itself be blocked on one of our disks. */
+#define PATIENCE_MS 1000
 
 void store_name(uint32_t sid, char name[32])
 {
 	snprintf(name, 32, "iscsi-%u", sid);
 }
 
-/* Many at once may take it a while; who is stuck holds up the first of them only. */
+/*
+ * The service manager may be slow during a burst, so wait for it. If it is stuck, only the first
+ * message waits.
+ */
 static void tell(struct netlink_sessions *all, const char *text, int fd)
 {
 	all->store_hangs = notify_send(text, fd, all->store_hangs ? 0 : PATIENCE_MS) == -EAGAIN;
@@ -25,7 +29,10 @@ void store_put(struct netlink_sessions *all, const char *name, int fd)
 {
 	char text[96];
 
-	/* The manager would drop a socket that hangs up; that is for us to see. */
+	/*
+	 * FDPOLL=0 stops the service manager from dropping the socket on hangup; pathd must detect
+	 * that.
+	 */
 	snprintf(text, sizeof(text), "FDSTORE=1\nFDNAME=%s\nFDPOLL=0", name);
 	tell(all, text, fd);
 }

@@ -57,7 +57,10 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 
 	if (read_session(sid, "state", session, sizeof(session)) < 0)
 		return SYSFS_SESSION_NONE;
-	/* Linux 6.2 and some 6.1; before it nothing tells. */
+	/*
+	 * target_state exists in Linux 6.2 and some 6.1 kernels. Older ones do not expose this
+	 * state.
+	 */
 	if (read_session(sid, "target_state", target, sizeof(target)) >= 0 &&
 	    (strcmp(target, "UNBOUND") == 0 || strcmp(target, "UNBINDING") == 0))
 		return SYSFS_SESSION_ENDING;
@@ -83,7 +86,7 @@ void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 		closedir(directory);
 }
 
-/* …/hostH/sessionS/iscsi_session/sessionS */
+/* Parse the host number from the link target: …/hostH/sessionS/iscsi_session/sessionS. */
 static bool find_host(uint32_t sid, uint32_t *host)
 {
 	char path[PATH_SIZE], link[256];
@@ -100,8 +103,8 @@ static bool find_host(uint32_t sid, uint32_t *host)
 }
 
 /*
- * creator is the netlink port of who made it: a process, or -1, as we call ourselves (so that
- * iscsid leaves our sessions alone), and there is one of us at a time.
+ * "creator" is the netlink port that created the session: a process ID, or -1. pathd uses -1 so
+ * that iscsid leaves its sessions alone. Only one pathd runs at a time, so that creator has exited.
  */
 static bool maker_ended(uint32_t sid)
 {
@@ -114,7 +117,7 @@ static bool maker_ended(uint32_t sid)
 	return pid < 0 || (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH);
 }
 
-/* Adapters that are initiators by themselves have sessions too. */
+/* Hardware initiators have sessions too; accept only iscsi_tcp. */
 static bool is_software(uint32_t host)
 {
 	char path[PATH_SIZE], text[32];
@@ -124,7 +127,7 @@ static bool is_software(uint32_t host)
 	return strcmp(text, "iscsi_tcp") == 0;
 }
 
-/* The kernel shows "(null)" where it was told none. */
+/* The kernel prints "(null)" for an attribute that was never set. */
 static bool has_text(uint32_t sid, const char *name)
 {
 	char text[256];
@@ -133,8 +136,9 @@ static bool has_text(uint32_t sid, const char *name)
 }
 
 /*
- * The kernel does not tell it of iscsi_tcp. open-iscsi, iscsistart too, numbers it as the session, below
- * 00023dh; before 2017 it had one byte for that.
+ * Derive the ISID of a session that open-iscsi created, because the kernel does not expose it for
+ * iscsi_tcp. open-iscsi, including iscsistart, uses 00023dh followed by the session ID. Before 2017
+ * it used only one byte of the session ID.
  */
 static struct iscsi_isid isid_of_others(uint32_t sid)
 {
@@ -143,7 +147,10 @@ static struct iscsi_isid isid_of_others(uint32_t sid)
 	};
 }
 
-/* By which iscsid was told to leave: it notes that at the session's host, and nothing or "(null)" for none. */
+/*
+ * Read the interface to which iscsid bound the session. iscsid stores it in the netdev attribute of
+ * the host, which is empty or "(null)" for an unbound session.
+ */
 static void read_interface(uint32_t host, char from[PLANE_FROM_SIZE])
 {
 	char path[PATH_SIZE], name[IF_NAMESIZE];

@@ -4,8 +4,10 @@
 #include "base/array.h"
 
 #define LOOK_MIN_MS 10U
-#define DOUBT_MS 20 /* our limit: for what waits in the machine to be taken in, and a round trip */
-#define LOOK_MAX_MS 100U /* below TCP's shortest retransmission, which hides when sending began */
+/* Our own limit: time for the host to process queued packets, plus one round trip. */
+#define DOUBT_MS 20
+/* Below TCP's minimum retransmission timeout: a retransmission hides when sending began. */
+#define LOOK_MAX_MS 100U
 
 static void note_counters(struct silence_watch *watch, const struct watch_sample *sample)
 {
@@ -52,10 +54,13 @@ static uint32_t look_ms(const struct silence_watch *watch)
 }
 
 /*
- * Since when are bytes on their way? Without any acknowledgement since the last look the time that
- * TCP was busy is that of this one stretch. Else this stretch is a part of it, and began before the
- * last sending, which is no retransmission if we look often enough: between the two we believe
- * the earlier, by no more than the time between two looks.
+ * Estimate when the data that is now in flight was first sent.
+ *
+ * If nothing was acknowledged or received since the last sample, the increase of the busy time
+ * covers exactly this data. Otherwise this data accounts for only part of the increase, and sending
+ * began before the last transmission, which is not a retransmission if we sample often enough. Of
+ * these two times, use the earlier one, but at most one sample interval before the last
+ * transmission.
  */
 static uint64_t sending_since(const struct silence_watch *watch, const struct watch_sample *sample,
 			      bool lived)
@@ -85,7 +90,10 @@ bool watch_note(struct silence_watch *watch, const struct watch_sample *sample)
 		watch->life_ms = MAX_OF(watch->life_ms, ago(sample->now_ms, sample->heard_ms_ago));
 		watch->awaits = false;
 	}
-	/* An acknowledgement is from the target's TCP, an answer from the target. */
+	/*
+	 * Only received data completes a ping. An ACK comes from the target's TCP, not from the
+	 * target.
+	 */
 	if (sample->received_bytes != watch->received_bytes && watch->ping == WATCH_PING_SENT)
 		watch->ping = WATCH_PING_NONE;
 	if (sample->sending && !watch->awaits) {
@@ -104,16 +112,19 @@ static uint64_t soon(const struct silence_watch *watch, uint64_t now_ms)
 	return now_ms + look_ms(watch);
 }
 
-/* Bytes are on their way, or a ping is. */
+/* Decide the action while data or a ping is in flight. */
 static enum watch_verdict judge_awaiting(const struct silence_watch *watch, uint64_t now_ms,
 					 uint64_t *next_ms)
 {
 	uint64_t dead_ms = silent_since(watch) + watch->path_timeout_ms;
 
-	/* However late the ping was, it has a quarter to be answered in. */
+	/*
+	 * Give the ping at least a quarter of path_timeout for its response, however late it was
+	 * sent.
+	 */
 	if (watch->ping == WATCH_PING_SENT)
 		dead_ms = MAX_OF(dead_ms, watch->ping_ms + quarter_ms(watch));
-	/* Our own slowness in sending it is not the target's. */
+	/* The ping is not sent yet. Our own delay must not count against the target. */
 	else if (!watch->sending)
 		dead_ms = UINT64_MAX;
 	if (now_ms >= dead_ms)
@@ -122,7 +133,10 @@ static enum watch_verdict judge_awaiting(const struct silence_watch *watch, uint
 	return WATCH_WELL;
 }
 
-/* The silence counts @since the last sign of life, or the ping. */
+/*
+ * Request a ping. Silence is measured from @since_ms: the last sign of life, or the time of the
+ * ping.
+ */
 static enum watch_verdict ask(struct silence_watch *watch, uint64_t since_ms, uint64_t now_ms,
 			      uint64_t *next_ms)
 {
@@ -134,8 +148,8 @@ static enum watch_verdict ask(struct silence_watch *watch, uint64_t since_ms, ui
 }
 
 /*
- * A look that comes late says that this machine stood still, and perhaps what came meanwhile was
- * not taken in yet. So once it is no proof.
+ * A late sample means that this host stalled, so packets that arrived meanwhile may not have been
+ * processed yet. Grant one grace period before declaring the connection dead.
  */
 static bool doubts(struct silence_watch *watch, uint64_t now_ms)
 {

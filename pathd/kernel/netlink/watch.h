@@ -1,82 +1,85 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Is a connection that the kernel drives still alive? Decided from TCP's counters, looked at now
- * and then: tens of times in a path_timeout while bytes move, about once while nothing does. Pure:
- * times and counters in, a word out.
+ * Detect an unresponsive target on a connection that the kernel drives, from samples of the TCP
+ * counters. While data is moving, there are tens of samples per path_timeout; on an idle
+ * connection, about one. This module does no I/O: it takes times and counters and returns an
+ * action.
  *
- * Alive is who sends new bytes or acknowledges ours. Silence counts from the last sign of life, or
- * from when something came to be awaited, if that was later. What TCP cannot tell (all is
- * acknowledged, a command is outstanding) is asked by a ping after a quarter of path_timeout.
+ * The peer is alive if it sends new bytes or acknowledges ours. Silence is measured from the last
+ * sign of life, or from when we began to wait for a response, whichever is later. If all data is
+ * acknowledged but a command is outstanding, TCP gives no information, so a ping (NOP-Out) is sent
+ * after a quarter of path_timeout.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/** What a look at the connection shows: TCP_INFO. */
+/** One sample of TCP_INFO. */
 struct watch_sample {
 	uint64_t now_ms;
 	uint64_t received_bytes;     /* tcpi_bytes_received */
 	uint64_t acknowledged_bytes; /* tcpi_bytes_acked */
-	uint64_t busy_us;      /* tcpi_busy_time: how long bytes of ours were on their way in all */
+	uint64_t busy_us;      /* tcpi_busy_time: total time with our data in flight */
 	uint32_t heard_ms_ago; /* the smaller of tcpi_last_data_recv and tcpi_last_ack_recv */
 	uint32_t sent_ms_ago;  /* tcpi_last_data_sent */
-	bool sending;          /* bytes of ours are not acknowledged or not sent */
+	bool sending;          /* some of our data is unsent or unacknowledged */
 };
 
 enum watch_ping {
 	WATCH_PING_NONE,
-	WATCH_PING_WANTED, /* on its way to the kernel */
-	WATCH_PING_SENT,   /* not answered yet */
+	WATCH_PING_WANTED, /* requested, but not yet passed to the kernel */
+	WATCH_PING_SENT,   /* waiting for the response */
 };
 
 struct silence_watch {
 	uint32_t path_timeout_ms;
 	uint32_t nop_interval_ms;
-	uint64_t received_bytes; /* at the last look */
+	uint64_t received_bytes; /* at the last sample */
 	uint64_t acknowledged_bytes;
 	uint64_t busy_us;
-	uint64_t life_ms;    /* last sign of life */
-	uint64_t awaited_ms; /* since when something is awaited; valid while ->awaits */
-	uint64_t ping_ms;    /* when sent; valid with WATCH_PING_SENT */
-	uint64_t planned_ms; /* when we meant to look */
-	bool doubted;        /* we looked too late once, and gave it time */
+	uint64_t life_ms;    /* time of the last sign of life */
+	uint64_t awaited_ms; /* when the wait for a response began; valid if ->awaits */
+	uint64_t ping_ms;    /* when the ping was sent; valid in WATCH_PING_SENT */
+	uint64_t planned_ms; /* when the next sample is scheduled */
+	bool doubted;        /* a late sample has already been given a grace period */
 	enum watch_ping ping;
 	bool awaits;
 	bool sending;
-	bool active; /* bytes moved between the last two looks, or are on their way */
+	bool active; /* data moved between the last two samples, or is in flight */
 };
 
 enum watch_verdict {
 	WATCH_WELL,
-	WATCH_PING, /* send one, then call watch_pinged() */
+	WATCH_PING, /* send a ping, then call watch_pinged() */
 	WATCH_DEAD,
 };
 
-/** watch_start - a connection that was heard just now. */
+/** watch_start - start monitoring a connection that is known to be alive now. */
 void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms,
 		 const struct watch_sample *sample);
 
-/** New times for it. */
+/** Change the timeouts. */
 void watch_retime(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms);
 
 /**
- * watch_note - take in a look; watch_judge() follows.
+ * watch_add_sample - record a sample. Call watch_next_action() afterwards.
  *
- * Returns whether the verdict hangs on SCSI commands being outstanding: that costs more to know.
+ * Returns true if the next action depends on whether SCSI commands are outstanding. That is more
+ * expensive to find out, so the caller checks it only then.
  */
 bool watch_note(struct silence_watch *watch, const struct watch_sample *sample);
 
 /**
- * watch_judge - what now?
- * @outstanding: SCSI commands are; any value when watch_note() did not ask
- * @next_ms: monotonic time of the next look; not set with WATCH_DEAD
+ * watch_next_action - decide whether the connection is alive, needs a ping or is dead.
+ * @outstanding: SCSI commands are outstanding; ignored if watch_add_sample() returned false
+ * @next_ms: receives the monotonic time of the next sample; not set for WATCH_DEAD
  */
 enum watch_verdict watch_judge(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
 			       uint64_t *next_ms);
 
-/** The ping that was asked for is out (or, @sent false, could not be sent). */
+/** Report that the requested ping was sent or, if @sent is false, that it could not be sent. */
 void watch_pinged(struct silence_watch *watch, uint64_t now_ms, bool sent);
 
-/** For how long nothing was heard that was awaited, ms; for words. */
+/** Return how long the peer has been unresponsive, in ms, for use in messages. */
 uint64_t watch_silence_ms(const struct silence_watch *watch, uint64_t now_ms);

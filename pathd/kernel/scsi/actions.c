@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What is written to sysfs for one device or all of a port. */
+/* Write sysfs attributes of one device or of all devices of a port, in a worker thread. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,20 +21,22 @@ struct action_job {
 	struct crew_job job;
 	struct disks *disks;
 	enum action action;
-	uint32_t command_s; /* TIMEOUTS */
+	uint32_t command_s; /* for ACTION_TIMEOUTS */
 	uint32_t recover_s;
-	uint32_t depth; /* DEPTH */
+	uint32_t depth; /* for ACTION_DEPTH */
 	size_t count;
 	struct disk_address addresses[];
 };
 
-/* ---- in a thread ---- */
+/* ---- worker thread ---- */
 
-/* Offline is a latch of the kernel's error handling: only a word from outside ends it. */
+/*
+ * A device that the kernel's error handler set offline stays offline until user space changes it.
+ */
 static void revive(const struct disk_address *address)
 {
 	if (sysfs_read_state(address) == DISK_OFFLINE)
-		sysfs_write_attribute(address, "state", "running\n"); /* not without the newline */
+		sysfs_write_attribute(address, "state", "running\n"); /* the newline is required */
 }
 
 static void set_timeouts(const struct action_job *job, const struct disk_address *address)
@@ -47,12 +49,18 @@ static void set_timeouts(const struct action_job *job, const struct disk_address
 	sysfs_write_host(address->port.host, "eh_deadline", text);
 }
 
-/* The kernel refuses more than the host takes, which may be of somebody else's making. */
+/*
+ * The kernel rejects a depth above the host's limit, which another program may have chosen. Halve
+ * the depth until it is accepted.
+ */
 static void set_depth(const struct disk_address *address, uint32_t depth)
 {
 	char text[16];
 
-	/* More than one: whatever else it has is somebody's wish. */
+	/*
+	 * Raise the depth only if it is 1. Any other value was configured by the administrator or a
+	 * program.
+	 */
 	if (depth > 1 && sysfs_read_attribute(address, "queue_depth", text, sizeof(text)) &&
 	    strcmp(text, "1") != 0)
 		return;
@@ -89,7 +97,7 @@ static void run_action(struct crew_job *crew_job)
 		}
 }
 
-/* ---- in the loop ---- */
+/* ---- loop thread ---- */
 
 static bool deletes(enum action action)
 {
@@ -101,7 +109,10 @@ static void on_acted(struct crew_job *crew_job, bool ended)
 	struct action_job *job = container_of(crew_job, struct action_job, job);
 	struct disks *disks = job->disks;
 
-	/* Nobody else gives the disks their depth back when the daemon ends. */
+	/*
+	 * The daemon is exiting. Run the job now, because nothing else would restore the queue
+	 * depth.
+	 */
 	if (ended && job->action == ACTION_DEPTH)
 		run_action(crew_job);
 	for (size_t i = 0; i < job->count && !ended; i++) {
@@ -113,8 +124,9 @@ static void on_acted(struct crew_job *crew_job, bool ended)
 			units_look(disks, unit);
 		else if (unit->ending && !sysfs_exists(&job->addresses[i], "type", ""))
 			units_remove(disks, unit);
+		/* the deletion failed, or a new device has this address */
 		else
-			unit->ending = false; /* it could not be ended, or it is another already */
+			unit->ending = false;
 	}
 	free(job);
 }

@@ -14,11 +14,11 @@ uint64_t disk_lun_to_kernel(uint64_t lun)
 
 uint64_t disk_lun_from_kernel(uint64_t number)
 {
-	/* The words change places in pairs. */
+	/* The conversion reverses the order of the four words, so it is its own inverse. */
 	return disk_lun_to_kernel(number);
 }
 
-/* Digits at *@text, up to @end. No sign, no space, no number beyond @max. */
+/* Parse the decimal digits from *@text up to @end. Rejects signs, spaces and values above @max. */
 static bool parse_number(const char **text, const char *end, uint64_t max, uint64_t *out)
 {
 	const char *at = *text;
@@ -92,7 +92,9 @@ enum disk_state disk_state_parse(const char *word)
 		{ "blocked", DISK_BLOCKED },
 		{ "created-blocked", DISK_BLOCKED },
 		{ "quiesce", DISK_BLOCKED },
-		/* cancel, deleted, offline, transport-offline, and what may come: */
+		/*
+		 * cancel, deleted, offline, transport-offline and future states are DISK_OFFLINE.
+		 */
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
@@ -128,7 +130,7 @@ bool disk_attention_parse(const char *word, uint8_t *asc, uint8_t *ascq)
 
 static const struct {
 	const char *prefix;
-	char type; /* of the designator */
+	char type; /* designator type */
 } wwid_forms[] = { { "naa.", '3' }, { "eui.", '2' } };
 
 bool disk_wwid_parse(const char *wwid, char *out, size_t size)
@@ -160,7 +162,7 @@ bool disk_wwid_is_worldwide(const char *wwid)
 {
 	static const struct {
 		const char *prefix;
-		size_t company; /* where its six digits begin */
+		size_t company; /* offset of the six hex digits of the IEEE OUI */
 	} forms[] = { { "naa.2", 8 }, { "naa.5", 5 }, { "naa.6", 5 }, { "eui.", 4 } };
 
 	for (size_t i = 0; i < ARRAY_SIZE(forms); i++)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How the kernel names SCSI devices: HOST:CHANNEL:TARGET:LUN, and the words of their state.
+ * Parse and format what the kernel reports about SCSI devices: HOST:CHANNEL:TARGET:LUN addresses,
+ * device states, unit attentions and WWIDs.
  * Source: Linux Documentation/ABI/testing/sysfs-bus-scsi (state), drivers/scsi/scsi_common.c
- * (scsilun_to_int: how the 8 bytes of a LUN become one number).
+ * (scsilun_to_int, which converts the 8 bytes of a LUN to one number).
  */
 #pragma once
 
@@ -12,49 +13,62 @@
 
 #include "kernel/disks.h"
 
-#define DISK_ADDRESS_SIZE 64 /* bytes of the longest text, with its end */
+#define DISK_ADDRESS_SIZE 64 /* longest address text, including the NUL */
 
 struct disk_address {
 	struct disk_port port;
-	uint64_t lun; /* as struct plane_command has it */
+	uint64_t lun; /* same format as in struct plane_command */
 };
 
 /**
- * The kernel's number of a LUN: its four 16-bit words, the first one lowest; and back. The
- * second is the inverse of the first for every number.
+ * Convert between a SAM LUN and the kernel's LUN number, in which the first of the four 16-bit
+ * words is the least significant. The two functions are inverses for every value.
  */
 uint64_t disk_lun_to_kernel(uint64_t lun);
 uint64_t disk_lun_from_kernel(uint64_t number);
 
-/** False: @length bytes at @text are not four decimal numbers with colons between, in range. */
+/**
+ * Parse @length bytes of "H:C:T:L". Returns false unless they are four decimal numbers in range.
+ */
 bool disk_address_parse(const char *text, size_t length, struct disk_address *out);
 
 void disk_address_format(const struct disk_address *address, char out[DISK_ADDRESS_SIZE]);
 
-/** The last component of a sysfs path that is an address. False: none is. */
+/**
+ * Parse the last component of a sysfs path that is a SCSI address. Returns false if there is none.
+ */
 bool disk_address_in_path(const char *path, struct disk_address *out);
 
-/** The word in a device's `state`; what carries no command for good or ill is OFFLINE. */
+/** Parse a device's `state` attribute. Other states than running or blocked map to DISK_OFFLINE. */
 enum disk_state disk_state_parse(const char *word);
 
 /**
- * disk_attention_parse - the unit attention that the kernel names in SDEV_UA.
- * Source: Linux drivers/scsi/scsi_lib.c (scsi_evt_emit), scsi_error.c (scsi_report_sense) for the
- * codes that lead to each. False: a word that we do not know.
+ * disk_attention_parse - convert the SDEV_UA value of a uevent to an ASC and ASCQ.
+ *
+ * Returns false for an unknown value.
+ * Source: Linux drivers/scsi/scsi_lib.c (scsi_evt_emit), and scsi_error.c (scsi_report_sense) for
+ * the codes behind each value.
  */
 bool disk_attention_parse(const char *word, uint8_t *asc, uint8_t *ascq);
 
 /**
- * disk_wwid_parse - the kernel's `wwid` in the form of this daemon's identities and udev's
- * ID_SERIAL: "naa.6001" is "36001", "eui.0123" is "20123". Returns false for other forms.
+ * disk_wwid_parse - convert the kernel's `wwid` attribute to the format of pathd and of udev's
+ * ID_SERIAL.
+ *
+ * "naa.6001" becomes "36001", and "eui.0123" becomes "20123". Returns false for other forms.
  */
 bool disk_wwid_parse(const char *wwid, char *out, size_t size);
 
-/** disk_wwid_format - the way back. Returns false for an identity that the kernel has in another form. */
+/**
+ * disk_wwid_format - the inverse of disk_wwid_parse(). Returns false for a WWID that is not NAA or
+ * EUI.
+ */
 bool disk_wwid_format(const char *identity, char *out, size_t size);
 
 /**
- * disk_wwid_is_worldwide - no two units have this `wwid`, as it has a company's number in it.
- * Source: SPC-4, "NAA designator format": 2, 5 and 6 have one, 3 is locally assigned.
+ * disk_wwid_is_worldwide - return true if the kernel's `wwid` has an IEEE OUI and is therefore
+ * unique.
+ *
+ * Source: SPC-4, "NAA designator format": NAA 2, 5 and 6 have an OUI; NAA 3 is locally assigned.
  */
 bool disk_wwid_is_worldwide(const char *wwid);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Commands: taken here, answered here, whatever way they went in between. */
+/* Accept SCSI commands, route them to sg, a test read, a reset or a scan, and complete them. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,9 +11,9 @@
 
 #include "disks-private.h"
 
-/* The kernel aborts a command after its timeout; its word about that comes a little later. */
+/* The kernel aborts a command at its timeout, but reports that slightly later. */
 #define GRACE_MS 200
-#define OVERDUE_US 1000000 /* our limit: between two looks at what is overdue */
+#define OVERDUE_US 1000000 /* our own limit: interval between overdue() callbacks */
 
 void disk_call_free(struct disk_call *call)
 {
@@ -24,8 +24,9 @@ void disk_call_free(struct disk_call *call)
 }
 
 /*
- * scsi_dh_alua, where it is loaded, refuses I/O by the state that it has read last, and who switches a port
- * group gets no unit attention that would have it read again.
+ * Rescan the disk after a MAINTENANCE OUT (SET TARGET PORT GROUPS). scsi_dh_alua, if loaded,
+ * rejects I/O based on the last state that it read. The initiator that switches a port group gets
+ * no unit attention, so nothing else would make the handler read the state again.
  */
 static void tell_handler(const struct disk_call *call, const struct plane_result *result)
 {
@@ -68,7 +69,10 @@ void disk_calls_answer_refused(struct disks *disks)
 {
 	struct list refused;
 
-	/* Those that are refused meanwhile come the next time. */
+	/*
+	 * Detach the list first, so that commands refused by the callbacks are completed in the
+	 * next pass.
+	 */
 	list_init(&refused);
 	list_splice(&refused, &disks->refused);
 	while (!list_empty(&refused))
@@ -98,7 +102,10 @@ static uint64_t now_us(const struct disks *disks)
 	return now;
 }
 
-/* The kernel ends what it has sent. What it cannot send waits for ever, and so does I/O of others. */
+/*
+ * Rearm the timer to report the command as overdue. The kernel times out only commands that it has
+ * sent. A command that it cannot send waits indefinitely, and so does all other I/O.
+ */
 static void await_longer(struct disk_call *call)
 {
 	const struct disk_address address = { .port = call->port, .lun = call->copy.lun };
@@ -125,7 +132,10 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 		return 0;
 	}
 	await_longer(call);
-	/* It may be gone after this. While a thread has it, the kernel has not. */
+	/*
+	 * This may free the call. A command that a worker still holds has not reached the kernel
+	 * yet.
+	 */
 	if (call->command)
 		channel_abandon(call);
 	else if (call->stage == CALL_SENT)
@@ -150,7 +160,7 @@ static void disk_call_freep(struct disk_call **call)
 		disk_call_free(*call);
 }
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 static struct disk_call *new_call(struct disks *disks, const struct disk_port *port,
 				  struct plane_command *command)
 {

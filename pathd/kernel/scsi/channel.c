@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Commands of one unit through its sg node. Jobs open it and write (sg-send.c); answers are read in
- * the loop, which cannot sleep. An unused descriptor is closed after a pause; the number of open ones
- * is bounded.
+ * Send the commands for one SCSI device through its sg node. Worker jobs open the node and write
+ * the commands (sg-send.c). The event loop reads the responses, which never blocks. Idle
+ * descriptors are closed after a delay, and the number of open descriptors is limited.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -18,23 +18,23 @@
 #include "sg-send.h"
 
 #define IDLE_US 5000000
-#define STATE_FRESH_US 20000 /* what was seen this long ago is still so: for bursts of commands */
+#define STATE_FRESH_US 20000 /* trust a "running" state this long, for command bursts */
 
 struct sg_channel {
 	struct disks *disks;
-	struct unit *unit; /* NULL: gone; freed when no job has it */
+	struct unit *unit; /* NULL if the device is gone; the channel is freed after its job */
 	struct list node;  /* in disks->channels or ->parked */
-	int fd;            /* -1: not open */
+	int fd;            /* -1 if not open */
 	sd_event_source *source;
 	struct list waiting;
 	struct list sent;
 	size_t sent_count;
-	size_t abandoned;  /* of these: nobody waits for them any more */
+	size_t abandoned;  /* sent commands that have already timed out */
 	uint64_t used_us;
 	uint64_t running_us; /* when the device was last seen running */
-	struct sg_send_job *job; /* has it at present; NULL: none */
+	struct sg_send_job *job; /* the job in flight, or NULL */
 	bool parked;
-	bool broken;       /* the descriptor is of no use any more */
+	bool broken;       /* the descriptor is unusable */
 };
 
 static void pump(struct sg_channel *channel);
@@ -64,7 +64,7 @@ static void free_channel(struct sg_channel *channel)
 	free(channel);
 }
 
-/* What was sent has no answer any more. */
+/* Complete all sent commands as LOST, because their responses can no longer arrive. */
 static void lose_sent(struct sg_channel *channel)
 {
 	struct list sent;
@@ -88,14 +88,17 @@ static void break_channel(struct sg_channel *channel)
 	lose_sent(channel);
 }
 
-/* A command found no answer: what it was that it met shows in the device's state. */
+/* A command got no response from the target. Reread the device state, which may show why. */
 static void look_again(struct sg_channel *channel)
 {
 	channel->running_us = 0;
 	units_look(channel->disks, channel->unit);
 }
 
-/* It was asked for the LUNs in the place of number 0, and is not there itself any more. */
+/*
+ * Return true if a REPORT LUNS was sent to this device instead of LUN 0, and the target rejected it
+ * because this LUN no longer exists either (ASC 25h).
+ */
 static bool declines_list(const struct unit *unit, const struct disk_call *call,
 			  const struct plane_result *result)
 {
@@ -135,7 +138,7 @@ static void on_answer(struct sg_channel *channel, struct disk_call *call)
 		disk_call_finish(call, &result);
 }
 
-/* False: there is none. */
+/* Read one response. Returns false if no further response is expected. */
 static bool read_answer(struct sg_channel *channel)
 {
 	struct sg_io_hdr header = { .interface_id = 'S' };
@@ -152,7 +155,9 @@ static bool read_answer(struct sg_channel *channel)
 		on_answer(channel, call);
 	else
 		call->answered = true;
-	/* Without this an answer that comes alone costs two reads. A job's may have more. */
+	/*
+	 * Avoid a second read() after a single response. A running job may have sent more commands.
+	 */
 	return channel->sent_count > 0 || channel->job;
 }
 
@@ -161,7 +166,7 @@ static int on_readable(sd_event_source *source, int fd, uint32_t events, void *u
 	struct sg_channel *channel = userdata;
 
 	channel->used_us = now_us(channel->disks);
-	/* Answers may lead to anything but the end of the channel. */
+	/* The completion callbacks may do anything except free the channel. */
 	for (unsigned int i = 0; i < SG_SENT_MAX && read_answer(channel); i++)
 		;
 	if (channel->source && (events & (EPOLLHUP | EPOLLERR)))
@@ -186,7 +191,7 @@ static void adopt_descriptor(struct sg_channel *channel, const struct sg_send_jo
 		channel->broken = true;
 }
 
-/* The job gives its calls back. */
+/* Take over a command from the job that has finished sending it. */
 static void take_back(struct sg_channel *channel, struct disk_call *call)
 {
 	call->stage = CALL_SENT;
@@ -229,7 +234,10 @@ static void on_sent(struct crew_job *crew_job, bool ended)
 	pump(channel);
 }
 
-/* Is there a descriptor to be had? Of those that are not used, the longest unused is closed. */
+/*
+ * Return true if another descriptor may be opened. At the limit, close the least recently used idle
+ * one.
+ */
 static bool may_open(struct disks *disks)
 {
 	struct sg_channel *channel;
@@ -276,7 +284,7 @@ static void park(struct sg_channel *channel, bool parked)
 	channel->parked = parked;
 }
 
-/* Another channel has become idle: its descriptor may go to one that waits for it. */
+/* A channel has become idle, so a channel that is waiting for a descriptor may get one. */
 static void unpark(struct disks *disks)
 {
 	while (!list_empty(&disks->parked) && may_open(disks)) {
@@ -322,8 +330,11 @@ static void pump(struct sg_channel *channel)
 		job->calls[job->count++] = call;
 	}
 	if (!job)
-		return; /* no memory: the deadlines answer */
-	/* A check changes nothing: should the device be blocked by now, it may as well wait there. */
+		return; /* out of memory; the commands will time out */
+	/*
+	 * TEST UNIT READY has no side effects, so it can safely wait in the kernel if the device
+	 * has become blocked. Skip the state check for it.
+	 */
 	job->check = job->opens && job->count == 1 &&
 		     job->calls[0]->copy.cdb[0] == SCSI_TEST_UNIT_READY;
 	job->fresh |= job->check && job->state == DISK_RUNNING;
@@ -350,7 +361,10 @@ static int on_tidy(sd_event_source *source, uint64_t now, void *userdata)
 			free_channel(channel);
 		}
 	}
-	/* Once a period is enough while commands run; none is needed when nothing is open. */
+	/*
+	 * One run per period is enough while commands are active. Stop the timer if nothing is
+	 * open.
+	 */
 	if (disks->open_channels == 0)
 		return 0;
 	sd_event_source_set_time(source, MIN_OF(next, now + IDLE_US));
@@ -393,7 +407,10 @@ void channel_send(struct disks *disks, struct unit *unit, struct disk_call *call
 {
 	struct sg_channel *channel = channel_of(disks, unit);
 
-	/* A unit that keeps a command beyond its time gets no other: one is what it may cost. */
+	/*
+	 * Refuse new commands while the device holds one that timed out, so that they do not
+	 * accumulate.
+	 */
 	if (!channel || channel->abandoned > 0) {
 		disk_call_refuse(call);
 		return;
@@ -408,7 +425,7 @@ void channel_abandon(struct disk_call *call)
 {
 	struct plane_command *command = take(call->command);
 
-	/* A job may still hold it: counted when the job gives it back. */
+	/* If a job still holds the command, it is counted in collect_sent_call() instead. */
 	if (call->stage == CALL_SENT && call->channel)
 		call->channel->abandoned++;
 	command->done(command, &(struct plane_result){ .outcome = PLANE_OUTCOME_TIMEOUT });
@@ -435,7 +452,10 @@ static void drop_calls(struct list *calls)
 		disk_call_free(list_first(calls, struct disk_call, node));
 }
 
-/* A thread is stuck in there, with the calls that it sends: they stay for ever. */
+/*
+ * A worker is stuck in the channel's job. Leak the channel and the commands that the job is
+ * sending.
+ */
 static void leave_behind(struct sg_channel *channel)
 {
 	channel->source = sd_event_source_disable_unref(channel->source);

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Whose disks are pathd's: a mark for each port below RUN_DIR/claimed, which udev's rules test
- * without a program. An iSCSI port is marked by its session's name, which is never given twice
- * before the next boot; another one by its own, which ends with its host, or each of its disks by
- * itself. The unit of a map is marked by its identity, so that nobody takes a disk that somebody else
- * brings. A mark outlives the daemon: its disks stay ours while it is away.
+ * Maintain the marker files in RUN_DIR/claimed that identify the disks that belong to pathd. The
+ * udev rules test these files without running a program.
  *
- * After a mark udev must look at the disk again. When a host's disks all become maps, that is more
- * work than to make the maps; so single disks are marked when no more of them has come for a while.
+ * - An iSCSI port is marked by its session name, which is not reused until reboot.
+ * - Any other port is marked by its target address, until its host is removed, or its disks are
+ *   marked individually.
+ * - The LUN of a map is marked by its WWID, which also protects disks that another program
+ *   attaches.
+ *
+ * Markers outlive the daemon, so the disks stay claimed while it is not running.
+ *
+ * udev must process a disk again after it is marked. If all disks of a host become maps, that is
+ * more work than creating the maps. Individual disks are therefore marked only after no further
+ * claim has arrived for a while.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -26,9 +32,9 @@
 #include "manager/timer.h"
 
 #define MARK_SIZE 256
-#define EXCEPT "except-" /* before a disk's address: the mark of its port is not for it */
+#define EXCEPT "except-" /* prefix of a disk address: exempt from its port's marker */
 #define CLAIM_QUIET_MS 1000
-#define CLAIM_MAX_MS 10000 /* and no more than this after the first */
+#define CLAIM_MAX_MS 10000 /* maximum delay after the first claim */
 
 static void mark_path(const struct disks *disks, const struct port *port, char out[MARK_SIZE])
 {
@@ -51,7 +57,10 @@ static void unit_mark_path(const struct disks *disks, const struct unit *unit, c
 	snprintf(out, MARK_SIZE, "%s/claimed/%s%s", disks->run_dir, prefix, text);
 }
 
-/* Of a unit that has no map. Its name is udev's, which may be late: so only for maps of before. */
+/*
+ * Return true for the WWID marker of a LUN that has no map. udev creates the link that is tested,
+ * possibly late, so this is reliable only for maps that existed before startup.
+ */
 static bool is_unused_identity(const char *mark)
 {
 	static const char *const prefixes[] = { "mpath-", "pathd-" };
@@ -67,7 +76,7 @@ static bool is_unused_identity(const char *mark)
 	return true;
 }
 
-/* What a mark is for is not there any more. */
+/* Return true if the session, host or device that a marker refers to no longer exists. */
 static bool is_stale(const char *mark)
 {
 	struct disk_address address;
@@ -123,11 +132,11 @@ void claims_open(const char *run_dir)
 	end_marks(run_dir, is_unused_identity);
 }
 
-/* ---- udev looks again at disks that were there before the mark ---- */
+/* ---- triggering udev for disks that existed before their marker ---- */
 
 struct trigger_job {
 	struct crew_job job;
-	const char *action; /* static */
+	const char *action; /* a static string */
 	size_t count;
 	char names[][32];
 };
@@ -145,7 +154,7 @@ static void on_triggered(struct crew_job *crew_job, bool ended)
 	free(container_of(crew_job, struct trigger_job, job));
 }
 
-/* @only: this unit; NULL: all of the port. */
+/* Trigger a uevent for the device @only or, if it is NULL, for all disks of the port. */
 static void trigger(struct disks *disks, struct port *port, const struct unit *only, const char *action)
 {
 	struct trigger_job *job =
@@ -163,7 +172,7 @@ static void trigger(struct disks *disks, struct port *port, const struct unit *o
 	crew_submit(disks->crew, &port->work, &job->job);
 }
 
-/* True: this changed something. */
+/* Create or remove a marker file. Returns true if that changed anything. */
 static bool set_mark(const char *path, bool present)
 {
 	int fd;
@@ -222,7 +231,7 @@ void claims_close(struct disks *disks)
 	disks->claim = sd_event_source_disable_unref(disks->claim);
 }
 
-/* False: no memory for the timer. */
+/* Start or extend the delay. Returns false if the timer cannot be allocated. */
 static bool wait_for_quiet(struct disks *disks)
 {
 	if (!disks->claim &&
@@ -245,7 +254,7 @@ void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_
 		mark_unit(disks, unit, claimed);
 }
 
-/* As if it were new: LVM looks at a disk only then. */
+/* An exempted disk gets an "add" uevent, because LVM scans only new disks. */
 void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
 {
 	struct unit *unit = disk_table_find(&disks->table,

@@ -17,27 +17,27 @@
 #include "base/fault.h"
 #include "state/turn.h"
 
-#define IDLE_S 10                /* a thread without work ends after this */
-#define STACK_BYTES (128 * 1024) /* jobs are system calls with small buffers */
+#define IDLE_S 10                /* an idle thread exits after this time */
+#define STACK_BYTES (128 * 1024) /* jobs only make system calls with small buffers */
 
 struct crew {
 	pthread_mutex_t lock;
-	pthread_cond_t work;  /* a lane is ready, or the end */
-	pthread_cond_t quiet; /* a job has ended, or a thread */
-	struct list ready;    /* lanes */
+	pthread_cond_t work;  /* signals a ready queue, or shutdown */
+	pthread_cond_t quiet; /* signals that a job finished or a thread exited */
+	struct list ready;    /* queues with a job to start */
 	unsigned int ready_count;
-	struct list finished; /* jobs, waiting for the loop */
+	struct list finished; /* jobs that wait for done() in the loop */
 	unsigned int threads_max;
-	unsigned int alive;   /* threads */
-	unsigned int busy;    /* of these, in a job */
-	unsigned int holders; /* threads and the owner; the last one frees */
+	unsigned int alive;   /* number of threads */
+	unsigned int busy;    /* threads that are running a job */
+	unsigned int holders; /* references: the threads and the owner */
 	bool ending;
-	bool abandoned; /* nobody waits for what runs any more */
-	int fd;         /* eventfd: something is finished */
+	bool abandoned; /* the owner no longer waits for running jobs */
+	int fd;         /* eventfd; signals finished jobs */
 	sd_event_source *source;
 };
 
-/* The lock is released by this. */
+/* Drop a reference and unlock the mutex. The last reference frees the pool. */
 static void release(struct crew *crew)
 {
 	const bool last = --crew->holders == 0;
@@ -53,7 +53,7 @@ static void release(struct crew *crew)
 	free(crew);
 }
 
-/* Returns whether there is more to begin than before. With the lock held. */
+/* Add the queue to the ready list if it can start a job; returns true if added. Needs the lock. */
 static bool make_ready(struct crew *crew, struct crew_lane *lane)
 {
 	if (lane->running || list_empty(&lane->jobs) || !list_empty(&lane->ready))
@@ -63,7 +63,7 @@ static bool make_ready(struct crew *crew, struct crew_lane *lane)
 	return true;
 }
 
-/* The next job, or NULL. With the lock held. */
+/* Dequeue the next job, or return NULL. The caller holds the lock. */
 static struct crew_job *begin_job(struct crew *crew)
 {
 	struct crew_lane *lane;
@@ -81,7 +81,10 @@ static struct crew_job *begin_job(struct crew *crew)
 	return job;
 }
 
-/* Returns whether the loop must be told: it takes all that are finished. With the lock held. */
+/*
+ * Move a job to the finished list. Returns true if the loop must be woken, which is needed only for
+ * the first entry because the loop drains the whole list. The caller holds the lock.
+ */
 static bool end_job(struct crew *crew, struct crew_job *job)
 {
 	const bool first = list_empty(&crew->finished);
@@ -104,12 +107,12 @@ static void run_job(struct crew *crew, struct crew_job *job)
 	pthread_mutex_lock(&crew->lock);
 	first = end_job(crew, job);
 	pthread_mutex_unlock(&crew->lock);
-	/* Not with the lock: whom this wakes takes it at once. */
+	/* Signal after unlocking, because the woken loop thread takes the lock immediately. */
 	if (first)
 		eventfd_write(crew->fd, 1);
 }
 
-/* False: for long there was nothing to do. With the lock held. */
+/* Wait for a job. Returns false after IDLE_S without work. The caller holds the lock. */
 static bool await_work(struct crew *crew)
 {
 	struct timespec until;
@@ -144,7 +147,7 @@ static void *work(void *argument)
 	return NULL;
 }
 
-/* Another thread, unless those that are in no job suffice. With the lock held. */
+/* Start another thread unless there are enough idle ones. The caller holds the lock. */
 static int reinforce(struct crew *crew)
 {
 	pthread_attr_t attributes;
@@ -167,7 +170,7 @@ static int reinforce(struct crew *crew)
 	return 0;
 }
 
-/* Returns false when nothing was finished. */
+/* Call done() for one finished job. Returns false if there was none. */
 static bool deliver(struct crew *crew, bool ended)
 {
 	struct crew_job *job = NULL;
@@ -226,7 +229,10 @@ int crew_new(struct sd_event *event, unsigned int threads_max, struct crew **out
 	result = sd_event_add_io(event, &crew->source, crew->fd, EPOLLIN, on_finished, crew);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch the crew: %s", strerror(-result));
-	/* The first thread now: what cannot be had at all is told at the start. */
+	/*
+	 * Start the first thread now, so that an inability to create threads is reported at
+	 * startup.
+	 */
 	pthread_mutex_lock(&crew->lock);
 	result = reinforce(crew);
 	pthread_mutex_unlock(&crew->lock);
@@ -262,14 +268,14 @@ void crew_submit(struct crew *crew, struct crew_lane *lane, struct crew_job *job
 	pthread_mutex_lock(&crew->lock);
 	list_append(&lane->jobs, &job->node);
 	more = make_ready(crew, lane);
-	/* If no thread can be had, those there are come round to it. */
+	/* If no thread can be created, an existing thread runs the job later. */
 	reinforce(crew);
 	pthread_mutex_unlock(&crew->lock);
 	if (more)
 		pthread_cond_signal(&crew->work);
 }
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static void drop_waiting_jobs(struct crew *crew)
 {
 	while (!list_empty(&crew->ready)) {
@@ -281,7 +287,7 @@ static void drop_waiting_jobs(struct crew *crew)
 	}
 }
 
-/* With the lock held. */
+/* The caller holds the lock. */
 static void await_threads(struct crew *crew, unsigned int wait_ms)
 {
 	struct timespec until;
@@ -296,7 +302,7 @@ static void await_threads(struct crew *crew, unsigned int wait_ms)
 	while (crew->alive > 0) {
 		if (pthread_cond_timedwait(&crew->quiet, &crew->lock, &until) == ETIMEDOUT)
 			break;
-		/* A job that ended has made its lane ready again. */
+		/* A job that finished has made its queue ready again. */
 		drop_waiting_jobs(crew);
 	}
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Threads for calls that can sleep in the kernel for as long as a device likes: writing to sg when
- * a host has no free tag, scans, deletions. Jobs go in by lanes; a lane runs one job at a time, in
- * order, so that a device that hangs holds one thread and no other lane. Threads come when all
- * others are held, and go when there is nothing to do.
+ * A pool of worker threads for system calls that a device can block indefinitely: scans, deletions,
+ * and writes to sg when the SCSI host has no free tag. Jobs are submitted to serial queues. Each
+ * queue runs one job at a time, in order, so a hung device blocks one thread and no other queue.
+ * The pool starts a thread when all others are busy, and idle threads exit.
  */
 #pragma once
 
@@ -15,36 +15,52 @@ struct crew;
 struct fault;
 struct sd_event;
 
-/** Embedded in whom its jobs concern; zeroed by crew_lane_init(). */
+/**
+ * A serial queue of jobs. Embed it in the object that the jobs concern and call
+ * worker_queue_init().
+ */
 struct crew_lane {
-	struct list jobs;  /* not begun */
-	struct list ready; /* among the crew's lanes with something to begin */
+	struct list jobs;  /* jobs that have not started */
+	struct list ready; /* in the pool's list of queues with a job to start */
 	bool running;
 };
 
-/** One call. Of the heap, and freed by done(): run() may only touch what it points at itself. */
+/**
+ * A job. It must be heap-allocated, and done() frees it. run() may access only the job and the
+ * memory that the job points to.
+ */
 struct crew_job {
-	void (*run)(struct crew_job *job);  /* in a thread */
-	/** In the loop, once; never for a job that runs on, or waits behind one, when the crew ends. */
+	void (*run)(struct crew_job *job);  /* runs in a worker thread */
+	/**
+	 * Runs once, in the loop thread. @ended is true if the pool is being freed. It is never
+	 * called for a job that is still running at that point, or that is queued behind such a
+	 * job.
+	 */
 	void (*done)(struct crew_job *job, bool ended);
 	struct crew_lane *lane;
 	struct list node;
 };
 
-/** crew_new - @threads_max: 1 .. 1024. Returns 0 and *out, or a negative errno in @fault. */
+/**
+ * worker_pool_new - create a pool with at most @threads_max threads (1 .. 1024).
+ *
+ * Returns 0 and the pool in *out, or the negative errno recorded in @fault.
+ */
 int crew_new(struct sd_event *event, unsigned int threads_max, struct crew **out,
 	     struct fault *fault);
 
 void crew_lane_init(struct crew_lane *lane);
 
-/** A lane may be freed when it is idle. Loop thread. */
+/** Return true if the queue has no running or pending job, so it may be freed. Loop thread only. */
 bool crew_lane_idle(struct crew *crew, struct crew_lane *lane);
 
-/** crew_submit - never blocks. Loop thread. */
+/** worker_pool_submit - append a job to a queue. Never blocks. Loop thread only. */
 void crew_submit(struct crew *crew, struct crew_lane *lane, struct crew_job *job);
 
 /**
- * crew_free - done(ended: true) is called for what was not begun; what runs is waited for at most
- * @wait_ms and then left behind: its lane and job are not touched any more. NULL is allowed.
+ * worker_pool_free - stop the pool. Accepts NULL.
+ *
+ * Calls done() with @ended set for the jobs that have not started. Waits at most @wait_ms for the
+ * running jobs and then abandons them: the pool no longer accesses those jobs or their queues.
  */
 void crew_free(struct crew *crew, unsigned int wait_ms);

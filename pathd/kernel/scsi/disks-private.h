@@ -1,10 +1,21 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Inside the SCSI disks: who does what. listen.c hears of devices, units.c keeps the table and
- * tells, calls.c takes commands, channel.c moves them through sg (sg-send.c in a thread), trial.c
- * moves reads through the block device, reset.c resets units, scan.c makes devices, states.c looks at states, actions.c
- * writes to sysfs, renew.c has requests made anew, claims.c marks what is ours, held.c asks who else has a disk, targets.c names
- * ports of other transports. All of it in the loop thread but for run() of jobs.
+ * Internals of the SCSI disk module. Everything runs in the loop thread, except run() of the jobs.
+ *
+ * - listen.c receives device events from the kernel and from udev.
+ * - units.c maintains the device table and notifies the owner.
+ * - calls.c accepts and completes SCSI commands.
+ * - channel.c sends them through sg; sg-send.c is its blocking part.
+ * - trial.c sends test reads through the block device.
+ * - reset.c resets logical units.
+ * - scan.c creates devices by scanning.
+ * - states.c polls device states.
+ * - actions.c writes to sysfs.
+ * - renew.c makes the kernel reallocate the requests of a disk.
+ * - claims.c maintains the claim marker files for udev.
+ * - held.c detects exclusive users of a disk.
+ * - same-unit.c finds the disks that belong to the same LUN.
+ * - targets.c describes the target ports of other transports than iSCSI.
  */
 #pragma once
 
@@ -21,14 +32,14 @@ struct listen;
 struct trials;
 struct uevent;
 
-#define DISKS_CHANNELS_MAX 256 /* open sg descriptors; each costs the kernel a buffer of 32 KiB */
+#define DISKS_CHANNELS_MAX 256 /* open sg descriptors; each has a 32 KiB kernel buffer */
 
 struct disks {
 	struct sd_event *event;
 	const struct disks_events *events;
 	void *owner;
 	bool all_transports;
-	bool opening; /* nothing is told yet */
+	bool opening; /* inside disks_open(): suppress callbacks */
 	char run_dir[128];
 
 	struct disk_table table;
@@ -37,81 +48,86 @@ struct disks {
 	struct trials *trials;
 
 	struct crew *renewers;
-	struct list renewals;     /* struct renewal: wait for their session's turn */
-	struct disk_port renewed; /* whose disks are at it */
-	unsigned int renewing;    /* so many of them */
+	struct list renewals;     /* request reallocations that wait for their session's turn */
+	struct disk_port renewed; /* the port whose requests are being reallocated */
+	unsigned int renewing;    /* number of its disks in progress */
 
-	struct list refused;  /* struct disk_call: to be answered NOT_SENT */
-	struct plane_command *starved; /* there was no memory for a call */
-	struct list channels; /* struct sg_channel, the longest unused first */
-	struct list parked;   /* struct sg_channel that wait for a descriptor */
-	struct list resets;   /* struct disk_call: a thread is at it */
+	struct list refused;  /* struct disk_call; to be completed as NOT_SENT */
+	struct plane_command *starved; /* commands whose disk_call could not be allocated */
+	struct list channels; /* struct sg_channel, least recently used first */
+	struct list parked;   /* struct sg_channel; waiting for a descriptor */
+	struct list resets;   /* struct disk_call; resets submitted to a worker */
 	size_t open_channels;
-	uint32_t lists; /* REPORT LUNS so far */
+	uint32_t lists; /* REPORT LUNS commands so far; used as their ID */
 
-	sd_event_source *later; /* answers and events that are due after the call */
-	sd_event_source *tidy;  /* closes channels that are not used */
-	sd_event_source *look;  /* states */
-	sd_event_source *claim; /* marks units, */
-	uint64_t claim_by_ms;   /* no later than this */
-	struct hash shown;           /* all disks, by what unit they show; */
-	struct hash shown_by_device; /* see same-unit.c */
+	sd_event_source *later; /* runs deferred completions and callbacks */
+	sd_event_source *tidy;  /* closes idle channels */
+	sd_event_source *look;  /* polls device states */
+	sd_event_source *claim; /* writes the pending claim markers */
+	uint64_t claim_by_ms;   /* deadline for ->claim */
+	struct hash shown;           /* all disks by WWID; see same-unit.c */
+	struct hash shown_by_device; /* the same entries by device number */
 	unsigned int looks;
-	bool host_gone; /* ports and claims are to be looked through */
+	bool host_gone; /* stale ports and claim markers must be removed */
 };
 
 /* ---- units.c ---- */
 
-/** Bring the table to what sysfs says of one device. @udev_done: do not wait for udev. */
+/** Update the table from the sysfs state of one device. With @udev_done, do not wait for udev. */
 void units_apply(struct disks *disks, const struct sysfs_device *found, bool udev_done);
 void units_on_uevent(struct disks *disks, const struct uevent *uevent);
-/** udev has worked on the block device below this address. */
+/** Handle a udev event: udev has processed the block device of this SCSI device. */
 void units_on_udev(struct disks *disks, const struct disk_address *address);
 void units_remove(struct disks *disks, struct unit *unit);
 void units_set_state(struct disks *disks, struct unit *unit, enum disk_state state);
-/** Size and state are read again. */
+/** Reread the state, size and diskseq of a device, and report any change. */
 void units_look(struct disks *disks, struct unit *unit);
-/** The port, made when it is new; NULL: not ours, or no memory. */
+/** Find or create a port. Returns NULL if pathd does not manage it, or if out of memory. */
 struct port *units_port(struct disks *disks, const struct disk_port *address);
-/** Something is to be told, or answered, when the present call is over. */
+/** Schedule the pending callbacks and completions to run after the current call has returned. */
 void disks_later(struct disks *disks);
 void units_tell_later(struct disks *disks);
-/** Ports of hosts that are gone, unless something still refers to them. */
+/** Free the ports of removed hosts that are no longer referenced. */
 void units_end_ports(struct disks *disks);
 
 /* ---- calls.c ---- */
 
 enum call_stage {
-	CALL_WAITING, /* in a list; nothing was sent */
-	CALL_SENDING, /* a job has it */
-	CALL_SENT,    /* the kernel has it */
+	CALL_WAITING, /* queued; not sent yet */
+	CALL_SENDING, /* owned by a worker job */
+	CALL_SENT,    /* submitted to the kernel */
 };
 
-/** A command on its way. It outlives its plane_command while the kernel holds it. */
+/**
+ * A SCSI command in flight. After a timeout, it outlives its plane_command until the kernel ends
+ * it.
+ */
 struct disk_call {
 	struct list node;
 	struct disks *disks;
-	struct plane_command *command; /* NULL: answered already, by its deadline */
-	struct sg_channel *channel;    /* SENDING or SENT through sg */
+	struct plane_command *command; /* NULL if already completed as timed out */
+	struct sg_channel *channel;    /* set while SENDING or SENT through sg */
 	enum call_stage stage;
-	struct plane_command copy;     /* what the kernel is given; ->data is ours */
-	sd_event_source *deadline;     /* of who asked; then of the port's commands */
+	struct plane_command copy;     /* passed to the kernel; owns its ->data */
+	sd_event_source *deadline;     /* the caller's timeout, then the port's command timeout */
 	uint64_t begun_us;
 	struct disk_port port;
 	struct sg_io_hdr header;
 	uint8_t sense[SG_SENSE_MAX];
-	bool unproven; /* a read that had failed on its way through the block device */
-	uint32_t list; /* REPORT LUNS: its number, see unit->declined; else 0 */
-	bool answered; /* SENDING: the answer was faster than the job's end */
-	int error;     /* of sending; 0 or a negative errno */
+	bool unproven; /* repeats a read that failed on the block device */
+	uint32_t list; /* ID of a REPORT LUNS (see ->declined_report), else 0 */
+	bool answered; /* SENDING: the response arrived before the job completed */
+	int error;     /* result of sending: 0 or a negative errno */
 };
 
-/** Answers and frees. The answer may lead to further calls of ours. */
+/** Complete the command and free @call. The completion callback may submit further commands. */
 void disk_call_finish(struct disk_call *call, const struct plane_result *result);
 void disk_call_end(struct disk_call *call, enum plane_outcome outcome);
-/** Answered NOT_SENT when the present call is over. */
+/** Complete the command as NOT_SENT, after the current call has returned. */
 void disk_call_refuse(struct disk_call *call);
-/** CALL_WAITING: the time that it has waited for others does not count. */
+/**
+ * Restart the timeout of a CALL_WAITING command, to exclude the time spent waiting for other scans.
+ */
 void disk_call_begin_anew(struct disk_call *call);
 void disk_call_free(struct disk_call *call);
 void disk_calls_answer_refused(struct disks *disks);
@@ -120,17 +136,20 @@ bool disk_call_is_report_luns(const struct disk_call *call);
 
 /* ---- channel.c ---- */
 
-/** The call's unit is there and has sg: send it. */
+/** Send a command through sg. The device must exist and have an sg node. */
 void channel_send(struct disks *disks, struct unit *unit, struct disk_call *call);
-/** The call's deadline has passed while the kernel, or a job, has it. */
+/** Complete a command as timed out while the kernel or a worker job still holds it. */
 void channel_abandon(struct disk_call *call);
-/** The unit is gone. */
+/** Detach the channel from its device, which has been removed. */
 void channel_detach(struct sg_channel *channel);
 void channels_close(struct disks *disks);
 
 /* ---- held.c ---- */
 
-/** Mounted, below device-mapper, or opened by somebody for himself alone. In a thread: may wait for the disk. */
+/**
+ * Return true if the disk is mounted, held by device-mapper or otherwise opened exclusively. May
+ * block on the disk, so call it from a worker thread.
+ */
 bool held_now(const struct disk_address *address);
 /** Start held_now() in a worker thread, unless it is running. The result goes to unit->held. */
 void held_probe(struct disks *disks, struct unit *unit);
@@ -138,70 +157,74 @@ void held_probe(struct disks *disks, struct unit *unit);
 /* ---- trial.c ---- */
 
 int trials_open(struct disks *disks, struct fault *fault);
-/** Does not wait for reads that hang. */
+/** Clean up without waiting for hung reads. */
 void trials_close(struct disks *disks);
-/** A READ, and there is a block device to read from. */
+/** Return true if the command is a READ that can be sent through the block device. */
 bool trial_wanted(const struct unit *unit, const struct disk_call *call);
 void trial_send(struct disks *disks, struct unit *unit, struct disk_call *call);
 
 /* ---- reset.c ---- */
 
-/** The call's unit is there and has sg: reset it. */
+/** Send LOGICAL UNIT RESET. The device must exist and have an sg node. */
 void reset_send(struct disks *disks, struct unit *unit, struct disk_call *call);
-/** Does not wait for resets that hang. */
+/** Clean up without waiting for hung resets. */
 void resets_close(struct disks *disks);
 
 /* ---- scan.c ---- */
 
-/** The call's unit is not there: look for it. */
+/** Scan for the LUN of a command that has no SCSI device, and send the command afterwards. */
 void scan_for(struct disks *disks, struct port *port, struct disk_call *call);
-/** If a scan of this LUN is on its way, the device that it makes ends at once. */
+/**
+ * If a scan of this LUN is in flight, delete the device that it creates as soon as it completes.
+ */
 void scan_forget(struct port *port, uint64_t lun);
-/** Such a one has not ended yet. */
+/** Return true if such a cancelled scan is still in flight and no later scan wants the LUN. */
 bool scan_is_forgotten(const struct port *port, uint64_t lun);
-/** A scan of ours is looking for this LUN. */
+/** Return true if a scan that pathd started covers this LUN. */
 bool scan_expects(const struct port *port, uint64_t lun);
 void scans_close(struct disks *disks);
 
 /* ---- actions.c ---- */
 
-/** A disk has come: what its port's disks are set to holds for it, too. */
+/** Apply the port's timeout settings to a new disk. */
 void actions_on_new(struct disks *disks, struct unit *unit);
 
 /* ---- renew.c ---- */
 
 int renewals_open(struct disks *disks, struct fault *fault);
-/** What has not begun stays as it is: the next daemon does it anew. */
+/** Drop the reallocations that have not started. The next daemon repeats them. */
 void renewals_close(struct disks *disks);
 
 /* ---- states.c ---- */
 
 int states_open(struct disks *disks, struct fault *fault);
 void states_close(struct disks *disks);
-/** Read the states of all units of the port, soon. */
+/** Schedule a read of the states of all devices of the port. */
 void states_sweep(struct disks *disks, struct port *port);
 
 /* ---- targets.c ---- */
 
 void target_describe(const struct port *port, struct disk_target *out);
-/** Has it disks? Told when that changed. */
+/** Call the target() callback if the port has gained its first disk or lost its last one. */
 void target_tell(struct disks *disks, struct port *port);
 
 /* ---- claims.c ---- */
 
 void claims_open(const char *run_dir);
-/** Ends marks whose session or host is gone. */
+/** Remove the markers whose session, host or device no longer exists. */
 void claims_end_stale(const char *run_dir);
-/** Marks what is to be marked still. */
+/** Write the markers that are still pending. */
 void claims_close(struct disks *disks);
-/** Its address may be another device's soon. */
+/** Remove the markers of a removed device, because another device may reuse its address. */
 void claims_unit_gone(const struct disks *disks, const struct unit *unit);
 
 /* ---- same-unit.c ---- */
 
-/** A disk is there, of whatever port. */
+/**
+ * Index a disk by its WWID. It may belong to any port, including one that pathd does not manage.
+ */
 void same_unit_add(struct disks *disks, dev_t device);
-/** It may show another unit now. */
+/** Reread the WWID of a disk, which may have changed. */
 void same_unit_renew(struct disks *disks, dev_t device);
 void same_unit_gone(struct disks *disks, dev_t device);
 void same_unit_free(struct disks *disks);

@@ -13,10 +13,10 @@
 
 #include "disks-private.h"
 
-#define THREADS_MAX 256   /* one for each host that is stuck, and some that work */
-#define CLOSE_WAIT_MS 500 /* for what still runs; a device that hangs is left behind */
+#define THREADS_MAX 256   /* one per hung SCSI host, plus some for other work */
+#define CLOSE_WAIT_MS 500 /* wait for running jobs; hung ones are abandoned */
 
-/* ---- what is due after a call ---- */
+/* ---- deferred work ---- */
 
 static int on_later(sd_event_source *source, int fd, uint32_t events, void *userdata)
 {
@@ -33,11 +33,14 @@ static int on_later(sd_event_source *source, int fd, uint32_t events, void *user
 	return 0;
 }
 
-/* ---- set-up ---- */
+/* ---- setup ---- */
 
 static int need_sg(struct fault *fault)
 {
-	/* Devices get their sg nodes when the module comes, too. Built in, it cannot be looked up. */
+	/*
+	 * Loading the module also creates sg nodes for existing devices. Check sysfs first, because
+	 * a built-in driver cannot be looked up as a module.
+	 */
 	if (access("/sys/class/scsi_generic", F_OK) != 0)
 		module_load("sg", NULL);
 	if (access("/sys/class/scsi_generic", F_OK) != 0)
@@ -70,7 +73,7 @@ static int set_up(struct disks *disks, struct fault *fault)
 	return result < 0 ? result : states_open(disks, fault);
 }
 
-/* What is there from the beginning is asked for, not told. */
+/* Enable callbacks. The owner queries the initial devices itself, so they are not reported. */
 static void begin_telling(struct disks *disks)
 {
 	struct port *port;
@@ -161,7 +164,7 @@ void disks_close(struct disks *disks)
 	free(disks);
 }
 
-/* ---- what is asked ---- */
+/* ---- queries ---- */
 
 bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		struct disk *out)
@@ -203,7 +206,10 @@ size_t disks_luns(const struct disks *disks, const struct disk_port *address, ui
 	if (!port)
 		return 0;
 	list_for_each(unit, &port->units, node) {
-		/* A disk is a unit that has, or soon has, a block device; an enclosure is none. */
+		/*
+		 * List only devices that have or will get a block device; this excludes enclosures,
+		 * for example.
+		 */
 		if (unit->ending || !unit->is_disk || scan_is_forgotten(port, unit->disk.lun))
 			continue;
 		if (count < max)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Who has a disk for himself alone. Of ZFS, a program, or a mount in a container nothing stands in /sys or
- * /proc: only an open tells, which may wait for the disk.
+ * Detect exclusive users of a disk. ZFS, applications and mounts in containers are not visible in
+ * /sys or /proc, so try an O_EXCL open, which can block.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +46,7 @@ static void on_opened(struct crew_job *crew_job, bool ended)
 	cleanup(freep) struct held_job *job = container_of(crew_job, struct held_job, job);
 	struct unit *unit = ended ? NULL : disk_table_find(&job->disks->table, &job->address);
 
-	if (!unit || !unit->opening) /* another disk may have got its address */
+	if (!unit || !unit->opening) /* another disk may have reused the address */
 		return;
 	unit->opening = false;
 	unit->held = job->held;

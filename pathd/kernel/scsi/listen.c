@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Who tells of devices: the kernel's uevents for the devices themselves, and udev for block
- * devices that it is done with. Both have a large buffer; when one overflows all the same, sysfs
- * is read as a whole, in a thread.
+ * Receive device events: kernel uevents for the devices themselves, and udev events for the block
+ * devices that udev has finished processing. Both sockets have a large buffer. If one overflows
+ * anyway, a worker thread rereads all devices from sysfs.
  */
 #include <errno.h>
 #include <libudev.h>
@@ -18,8 +18,8 @@
 #include "disks-private.h"
 #include "uevent.h"
 
-#define KERNEL_GROUP 1            /* of NETLINK_KOBJECT_UEVENT: the kernel itself */
-#define BUFFER_BYTES (128 << 20)  /* as udevd has it; memory is used only when filled */
+#define KERNEL_GROUP 1            /* NETLINK_KOBJECT_UEVENT group of the kernel */
+#define BUFFER_BYTES (128 << 20)  /* same as udevd; memory is allocated on demand */
 
 struct listen {
 	int kernel_fd;
@@ -32,7 +32,7 @@ struct listen {
 	bool resync_again;
 };
 
-/* ---- all of sysfs ---- */
+/* ---- resync from sysfs ---- */
 
 struct resync_job {
 	struct crew_job job;
@@ -70,7 +70,7 @@ static void run_resync(struct crew_job *crew_job)
 	sysfs_visit_devices(note_device, job);
 }
 
-/* Units of which sysfs knows nothing any more. */
+/* Remove the devices that no longer exist in sysfs. */
 static void end_missing(struct disks *disks)
 {
 	struct port *port;
@@ -93,7 +93,10 @@ static void on_resynced(struct crew_job *crew_job, bool ended)
 
 	if (ended)
 		return;
-	/* What was found may have gone since, and its event may have been heard. */
+	/*
+	 * A device may have been removed since the job read it, and that event may have been
+	 * handled.
+	 */
 	for (size_t i = 0; i < job->count; i++)
 		if (sysfs_exists(&found[i].address, "type", ""))
 			units_apply(disks, &found[i], false);
@@ -121,9 +124,9 @@ static void resync(struct disks *disks)
 	crew_submit(disks->crew, &listen->lane, &job->job);
 }
 
-/* ---- the kernel ---- */
+/* ---- kernel uevents ---- */
 
-/* False: there is no more. */
+/* Receive and process one uevent. Returns false if there are no more. */
 static bool hear_kernel(struct disks *disks)
 {
 	char bytes[UEVENT_SIZE_MAX];
@@ -140,7 +143,7 @@ static bool hear_kernel(struct disks *disks)
 			resync(disks);
 		return errno == ENOBUFS || errno == EINTR;
 	}
-	/* Anybody may send to a port of this protocol; only the kernel's number is 0. */
+	/* Any process can send to this socket. Only port ID 0 is the kernel. */
 	if (from.nl_pid == 0 && !(message.msg_flags & MSG_TRUNC) &&
 	    uevent_decode(bytes, (size_t)length, &uevent) == 0)
 		units_on_uevent(disks, &uevent);
@@ -180,7 +183,7 @@ static int open_kernel(struct disks *disks, struct fault *fault)
 
 /* ---- udev ---- */
 
-/* False: there is no more. */
+/* Receive and process one udev event. Returns false if there are no more. */
 static bool hear_udev(struct disks *disks)
 {
 	struct udev_device *device;
@@ -206,7 +209,7 @@ static int on_udev(sd_event_source *source, int fd, uint32_t events, void *userd
 {
 	struct disks *disks = userdata;
 
-	/* The kernel's word about a device comes before udev's. */
+	/* Process the kernel's event for a device before udev's. */
 	while ((hear_kernel(disks) || hear_udev(disks)) && !loop_turn_over(disks->event))
 		;
 	return 0;
@@ -235,7 +238,7 @@ static int open_udev(struct disks *disks, struct fault *fault)
 	return 0;
 }
 
-/* ---- both ---- */
+/* ---- open and close ---- */
 
 static void apply_first(void *owner, const struct disk_address *address)
 {
@@ -254,7 +257,7 @@ int disks_listen_open(struct disks *disks, struct fault *fault)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	disks->listen->kernel_fd = -1;
 	crew_lane_init(&disks->listen->lane);
-	/* First the ears, then the look around: nothing is missed in between. */
+	/* Start listening before reading sysfs, so that no event is missed. */
 	result = open_kernel(disks, fault);
 	if (result == 0)
 		result = open_udev(disks, fault);

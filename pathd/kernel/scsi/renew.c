@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * New requests for disks whose session was lost. The kernel makes a disk's requests once. One that it had
- * prepared and then refuses, because the disk is offline, keeps its age for whoever gets it next: that
- * write seems to be so old that it is not held when the session is lost again, but fails at once, and
- * dm-multipath sends it elsewhere before its old copy is over. A disk's requests belong to its
- * scheduler, and a new one makes new ones. That takes some 50 ms in which the disk takes nothing; but
- * it has time, as only minutes make a request too old: so it is done when the path may be back long
- * since, and to the disks of one session at a time, so that no map is without a path for it.
- * Source: Linux drivers/scsi/scsi_lib.c (scsi_init_command, scsi_queue_rq, scsi_cmd_runtime_exceeced).
+ * Make the kernel reallocate the block requests of the disks of a failed session.
+ *
+ * The kernel allocates the requests of a disk once and reuses them. If it prepares a request and
+ * then rejects it because the disk is offline, the request keeps its start time for its next user.
+ * That write then appears so old that the kernel does not hold it at the next session failure. It
+ * fails immediately, and dm-multipath resends it on another path while the target may still execute
+ * the original.
+ *
+ * The requests belong to the disk's I/O scheduler, so replacing the scheduler allocates new ones.
+ * This stalls the disk for about 50 ms. It is not urgent, because a request becomes too old only
+ * after minutes. It is therefore done after a delay, when the path may have long recovered, and for
+ * one session at a time, so that it leaves no map without a path.
+ * Source: Linux drivers/scsi/scsi_lib.c (scsi_init_command, scsi_queue_rq,
+ * scsi_cmd_runtime_exceeced).
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,24 +22,28 @@
 
 #include "disks-private.h"
 
-#define CALM_S 5 /* our limit: until then lost sessions are back, or it will take longer */
-#define RENEWERS 16 /* disks at a time: 10,000 are done before their requests are too old */
+#define CALM_S 5 /* our own limit: a session that recovers quickly is back by then */
+/* Disks processed in parallel: enough to finish 10,000 before their requests are too old. */
+#define RENEWERS 16
 #define CLOSE_WAIT_MS 500
 
 struct renewal {
 	struct crew_job job;
-	struct crew_lane lane; /* of its own, as the disk may go meanwhile */
-	struct list node;      /* in disks->renewals, until its session has its turn */
+	struct crew_lane lane; /* a separate queue, because the disk may be removed */
+	struct list node;      /* in disks->reallocs until its session's turn */
 	struct timespec due;
 	struct disks *disks;
 	struct disk_address address;
 	char file[64];
-	char depth_file[64]; /* a new scheduler forgets it */
-	char name[32];       /* of the block device */
-	bool lent;           /* as of the unit */
+	char depth_file[64]; /* nr_requests, which a scheduler change resets */
+	char name[32];       /* name of the block device */
+	bool lent;           /* copy of the device's flag */
 };
 
-/* "mq-deadline" of "[mq-deadline] kyber none", and "none" of "none" and "mq-deadline [none]". */
+/*
+ * Read the active scheduler: "mq-deadline" from "[mq-deadline] kyber none", and "none" from "none"
+ * or "mq-deadline [none]".
+ */
 static bool read_scheduler(const struct renewal *renewal, char name[32])
 {
 	char text[128];
@@ -58,8 +68,9 @@ static void replace_scheduler(const struct renewal *renewal, const char *name)
 }
 
 /*
- * Without a scheduler the requests are the host's, which stay as long as the session. So a disk is lent
- * one while it is below a map, which sends past it: it schedules nothing there.
+ * A disk without a scheduler uses the requests of its SCSI host, which last as long as the session.
+ * Such a disk therefore gets a temporary scheduler while it is in a map. The map bypasses the
+ * scheduler, so this does not affect how I/O is scheduled.
  */
 static void run_renewal(struct crew_job *job)
 {
@@ -69,8 +80,8 @@ static void run_renewal(struct crew_job *job)
 
 	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &renewal->due, NULL);
 	/*
-	 * A scheduler goes when all commands have ended, and nobody can kill who waits for that. Lost again,
-	 * the disk has its turn after that loss.
+	 * Removing a scheduler waits uninterruptibly for all commands, so skip a blocked disk. Its
+	 * session has failed again, and that failure schedules another reallocation.
 	 */
 	if (sysfs_read_state(&renewal->address) == DISK_BLOCKED || !read_scheduler(renewal, name))
 		return;
@@ -85,7 +96,7 @@ static void run_renewal(struct crew_job *job)
 	renewal->lent = mapped && (renewal->lent || has_none);
 }
 
-/* ---- in the loop ---- */
+/* ---- loop thread ---- */
 
 static void start_due(struct disks *disks)
 {
@@ -121,7 +132,10 @@ static void on_renewed(struct crew_job *job, bool ended)
 		start_due(disks);
 }
 
-/* One at a time: another would take "none" for the disk's own scheduler. */
+/*
+ * Run only one job per disk: a second one would mistake the transient "none" for the disk's
+ * setting.
+ */
 static void renew(struct disks *disks, struct unit *unit)
 {
 	struct renewal *renewal;

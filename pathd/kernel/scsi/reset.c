@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * LOGICAL UNIT RESET, by the kernel's own error handler: it knows what it had sent there and gives
- * that back. The call sleeps until the unit has done it, so a thread makes it.
+ * Send LOGICAL UNIT RESET through the kernel's error handler, which knows the commands that it has
+ * sent to the LUN and returns them for a retry. The ioctl blocks until the reset is complete, so it
+ * runs in a worker thread.
  * Source: Linux drivers/scsi/scsi_error.c (scsi_ioctl_reset), drivers/scsi/sg.c.
  */
 #include <errno.h>
@@ -16,11 +17,12 @@
 #include "disks-private.h"
 #include "sg-send.h"
 
-#define NO_ESCALATE 0x100 /* SG_SCSI_RESET_NO_ESCALATE: else a unit that refuses costs its host */
+/* SG_SCSI_RESET_NO_ESCALATE: without it, a rejected LUN reset escalates to a host reset. */
+#define NO_ESCALATE 0x100
 
 struct reset_job {
 	struct crew_job job;
-	struct disk_call *call; /* the loop's */
+	struct disk_call *call; /* loop thread only */
 	struct disk_address address;
 	unsigned int sg_minor;
 	char run_dir[128];
@@ -36,7 +38,10 @@ static void run_reset(struct crew_job *crew_job)
 	job->outcome = PLANE_OUTCOME_NOT_SENT;
 	if (fd < 0)
 		return;
-	/* With O_NONBLOCK it is refused while the host recovers: when it may be needed most. */
+	/*
+	 * Clear O_NONBLOCK. With it, the ioctl fails during host recovery, when it may be needed
+	 * most.
+	 */
 	fcntl(fd, F_SETFL, 0);
 	job->outcome = ioctl(fd, SG_SCSI_RESET, &what) == 0 ? PLANE_OUTCOME_ANSWERED
 							    : PLANE_OUTCOME_LOST;

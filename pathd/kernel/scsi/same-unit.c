@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Which disks show one unit: those of all transports and sessions, ours or not. The kernel read the
- * identity of each (VPD page 83h), and says the same of all that lead to one unit.
+ * Find all disks that belong to the same LUN, on any transport or session, whether or not pathd
+ * manages them. The kernel has read the device identifier (VPD page 83h) of each disk, and reports
+ * the same WWID for all disks of one LUN.
  *
- * Kept by what the identity was when the disk came; who looks something up reads it again. A disk costs
- * one look at sysfs, and so does a question about a unit that has no other disks.
+ * Disks are indexed by the WWID that they had when they appeared, and a lookup reads it again.
+ * Adding a disk costs one sysfs read, and so does a lookup for a LUN that has no other disks.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -93,7 +94,7 @@ void same_unit_free(struct disks *disks)
 	hash_clear(&disks->shown_by_device);
 }
 
-/* False: it is no disk of an iSCSI session. */
+/* Read the iSCSI target name of a disk. Returns false if it does not belong to an iSCSI session. */
 static bool read_target(dev_t device, char *out, size_t size)
 {
 	char link[64], place[PATH_MAX];
@@ -109,7 +110,10 @@ static bool read_target(dev_t device, char *out, size_t size)
 	       sysfs_read_class(out, size, "iscsi_session/session%u/targetname", number);
 }
 
-/* Targets that were never given identities have the same ones: there it is one unit of one target only. */
+/*
+ * Targets with default settings can report identical WWIDs for different LUNs. A WWID that is not
+ * worldwide unique therefore identifies a LUN only within one target.
+ */
 static bool is_same(dev_t device, const char *identity, dev_t other)
 {
 	char its[IDENTITY_SIZE], target[256], its_target[256];
@@ -122,7 +126,10 @@ static bool is_same(dev_t device, const char *identity, dev_t other)
 		strcmp(target, its_target) == 0);
 }
 
-/* @device: one of them, which is not listed; 0: none is known, and the identity is worldwide. */
+/*
+ * Collect the disks with this WWID, except @device, which is one of them. @device may be 0 if no
+ * disk is known; the WWID must be worldwide unique in that case.
+ */
 static size_t find_disks(const struct disks *disks, const char *identity, dev_t device,
 			 bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
 			 size_t max)
@@ -159,7 +166,7 @@ size_t disks_of_mark(const struct disks *disks, const char *mark,
 	return find_disks(disks, mark, 0, counts, owner, others, max);
 }
 
-/* ---- marks of units, for udev's rules ---- */
+/* ---- WWID claim markers for the udev rules ---- */
 
 static void mark_path(const struct disks *disks, const char *mark, char out[MARK_PATH_SIZE])
 {

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Devices are made when a command wants one: a scan of this one LUN, never of the whole host. When
- * the write to `scan` returns, the device and its sg node are there, or there is no such unit.
- * Source: Linux drivers/scsi/scsi_scan.c; its iscsi form (iscsi_user_scan) does nothing while the
- * session is not logged in. A LUN 0 that is none (peripheral qualifier 1 or 3) gets no device, and
- * still answers REPORT LUNS: there one of the other units is asked; while none is there, the kernel
- * lists them first.
+ * Create SCSI devices on demand: when a command needs one, scan that single LUN, never the whole
+ * host. When the write to `scan` returns, either the device and its sg node exist or the LUN does
+ * not.
+ *
+ * If LUN 0 is not mapped (peripheral qualifier 1 or 3), it responds to REPORT LUNS but gets no
+ * device. REPORT LUNS is then sent to another LUN of the port. If the port has no device yet, the
+ * kernel first scans all its LUNs.
+ * Source: Linux drivers/scsi/scsi_scan.c. The iSCSI variant (iscsi_user_scan) does nothing while
+ * the session is not logged in.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -18,10 +21,10 @@
 
 struct scan {
 	struct list node;    /* in port->scans */
-	struct list waiting; /* calls */
+	struct list waiting; /* struct disk_call */
 	uint64_t lun;
-	bool whole; /* of all LUNs that the port reports, if LUN 0 is none */
-	bool forgotten; /* what it finds is to end, unless a later scan wants it */
+	bool whole; /* scan all LUNs of the port if LUN 0 gets no device */
+	bool forgotten; /* delete the resulting device, unless a later scan wants it */
 };
 
 struct scan_job {
@@ -33,14 +36,14 @@ struct scan_job {
 	uint64_t lun;
 	bool whole;
 	bool iscsi;
-	/* The answer: */
-	bool listed; /* the port was scanned as a whole, and was there all the time */
+	/* Results: */
+	bool listed; /* all LUNs were scanned, and the port was up before and after */
 	struct sysfs_device *found;
 	size_t found_count;
 	size_t found_max;
 };
 
-/* ---- in a thread ---- */
+/* ---- worker thread ---- */
 
 static void add_found(void *owner, const struct disk_address *address)
 {
@@ -82,7 +85,10 @@ static void scan(struct scan_job *job)
 	job->listed = port_is_there(job);
 }
 
-/* New disks need much memory: for that the kernel may write to others, unlike for all else here. */
+/*
+ * New disks need a lot of memory. Unlike all other jobs, a scan therefore clears PR_SET_IO_FLUSHER,
+ * so that the kernel may write to other disks to reclaim memory.
+ */
 static void run_scan(struct crew_job *crew_job)
 {
 	const int flusher = prctl(PR_GET_IO_FLUSHER, 0, 0, 0, 0);
@@ -94,9 +100,9 @@ static void run_scan(struct crew_job *crew_job)
 		prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
 }
 
-/* ---- in the loop ---- */
+/* ---- loop thread ---- */
 
-/* REPORT LUNS of a port without any unit. SPC-4, REPORT LUNS parameter data format. */
+/* Complete REPORT LUNS with an empty list. SPC-4, REPORT LUNS parameter data format. */
 static void answer_empty(struct disk_call *call)
 {
 	static const uint8_t empty[8] = { 0 };
@@ -108,7 +114,7 @@ static void answer_empty(struct disk_call *call)
 						  .transferred = length });
 }
 
-/* One that was not asked for this list yet. */
+/* Return a device of the port that has not rejected this REPORT LUNS yet, or NULL. */
 static struct unit *any_unit(const struct port *port, const struct disk_call *call)
 {
 	struct unit *unit;
@@ -152,7 +158,10 @@ static struct scan *find_scan(const struct port *port, uint64_t lun, bool whole,
 	return NULL;
 }
 
-/* A port's scans run one after the other: while they go on, the port is not at fault for the wait. */
+/*
+ * Restart the timeouts of all commands that wait for a scan of this port. Scans run one at a time,
+ * so the wait does not indicate a failure as long as they make progress.
+ */
 static void give_time(const struct port *port)
 {
 	struct disk_call *call;

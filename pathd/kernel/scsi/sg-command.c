@@ -10,7 +10,7 @@ enum {
 	HOST_OK = 0x00,
 	HOST_TIME_OUT = 0x03,
 	HOST_PARITY = 0x06,
-	HOST_TARGET_FAILURE = 0x10, /* 10h .. 13h: older kernels' remarks on an answer */
+	HOST_TARGET_FAILURE = 0x10, /* 10h .. 13h: older kernels set these along with a status */
 	HOST_MEDIUM_ERROR = 0x13,
 };
 
@@ -43,7 +43,10 @@ static enum plane_outcome outcome_of(const struct sg_io_hdr *header)
 	if (header->host_status == HOST_OK || (header->host_status >= HOST_TARGET_FAILURE &&
 					       header->host_status <= HOST_MEDIUM_ERROR))
 		return PLANE_OUTCOME_ANSWERED;
-	/* Also DID_NO_CONNECT: a session that ends says so of commands that had been sent. */
+	/*
+	 * This includes DID_NO_CONNECT, which a closing session also reports for commands already
+	 * sent.
+	 */
 	return PLANE_OUTCOME_LOST;
 }
 

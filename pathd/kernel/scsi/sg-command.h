@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A plane_command as the sg driver wants it (version 3 of its interface), and what came back.
- * Pure. Source: Linux include/scsi/sg.h; host bytes from include/scsi/scsi_status.h.
+ * Convert a plane_command to an sg request (version 3 of the interface), and the sg response to a
+ * plane_result. These functions do no I/O.
+ * Source: Linux include/scsi/sg.h; host bytes from include/scsi/scsi_status.h.
  */
 #pragma once
 
@@ -9,12 +10,14 @@
 
 #include "pathd/plane.h"
 
-#define SG_SENSE_MAX 96 /* what the kernel keeps */
+#define SG_SENSE_MAX 96 /* size of the kernel's sense buffer */
 
-/** The buffers stay the caller's and must live until the answer was read. */
+/**
+ * Fill in an sg header. The caller owns the buffers and must keep them until the response is read.
+ */
 void sg_command_encode(const struct plane_command *command, void *data, uint8_t *sense,
 		       void *cookie, struct sg_io_hdr *out);
 
-/** @header as read() gave it back; @sense is the buffer of sg_command_encode(). */
+/** Decode the @header that read() returned. @sense is the buffer passed to sg_command_encode(). */
 void sg_command_decode(const struct sg_io_hdr *header, const uint8_t *sense,
 		       struct plane_result *out);

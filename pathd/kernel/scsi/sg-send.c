@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #define SG_MAJOR 21 /* SCSI_GENERIC_MAJOR */
-#define BLOCKED_WAIT_MS 250 /* a session that is logged in unblocks its devices within this */
+#define BLOCKED_WAIT_MS 250 /* a logged-in session unblocks its devices within this time */
 #define BLOCKED_STEP_MS 5
-#define CHECK_WAIT_MS 2 /* the port's next command waits as long */
+#define CHECK_WAIT_MS 2 /* kept short, because it delays the port's next command */
 
-/* A node of our own, where there is no devtmpfs. */
+/* Create a temporary device node, for systems without devtmpfs. */
 static int open_own_node(const char *run_dir, unsigned int sg_minor)
 {
 	char path[192];
@@ -32,7 +32,7 @@ static int open_own_node(const char *run_dir, unsigned int sg_minor)
 	return fd;
 }
 
-/* The number may be another device's by now. */
+/* Verify the address, because another device may have reused the sg minor number. */
 static bool is_device(int fd, const struct disk_address *address)
 {
 	struct sg_scsi_id id = { 0 };
@@ -79,8 +79,9 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 }
 
 /*
- * Most of what a daemon does at rest is checks of paths. One that is answered at once needs neither
- * the loop nor its descriptor again.
+ * Wait briefly for the response to a path check. Path checks are most of the work of an idle
+ * daemon. If the response arrives quickly, the event loop need not poll the descriptor, and it can
+ * be closed.
  */
 static void finish_check(struct sg_send_job *job)
 {

@@ -1,37 +1,43 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The part of sending a command that can sleep, for a thread: opening the node, and write(), which
- * waits for a free tag of the host when I/O has them all; in a black hole that is for ever.
- * Source: Linux drivers/scsi/sg.c (sg_start_req says that it may sleep).
+ * The blocking part of sending a command, which runs in a worker thread: opening the sg node, and
+ * write(). If other I/O uses all tags of the SCSI host, write() waits for a free one. If the
+ * network silently drops all packets, it can wait indefinitely.
+ * Source: Linux drivers/scsi/sg.c (sg_start_req notes that it may sleep).
  */
 #pragma once
 
 #include "disks-private.h"
 
-#define SG_SENT_MAX 16 /* SG_MAX_QUEUE: what sg takes on one descriptor */
+#define SG_SENT_MAX 16 /* SG_MAX_QUEUE: sg's limit of commands per descriptor */
 
 struct sg_send_job {
 	struct crew_job job;
-	struct sg_channel *channel; /* the loop's */
+	struct sg_channel *channel; /* loop thread only */
 	struct disk_address address;
 	unsigned int sg_minor;
 	char run_dir[128];
 	bool iscsi;
-	bool fresh; /* it is running */
-	bool opens; /* counted as open from the beginning */
-	bool check; /* nothing else is to be sent: done when its answer comes at once */
-	int fd;     /* -1: not open (any more) */
-	enum disk_state state; /* as seen */
+	bool fresh; /* the device is known to be running; skip the state check */
+	bool opens; /* opens the descriptor; already counted in open_channels */
+	bool check; /* a lone TEST UNIT READY; a fast response finishes it in the job */
+	int fd;     /* -1 if not open, or closed again */
+	enum disk_state state; /* the device state that the job found */
 	size_t count;
 	struct disk_call *calls[SG_SENT_MAX];
 };
 
 /**
- * The device's state. When its session has just come back, it is waited for shortly: the device
- * follows in a moment. Blocks.
+ * Return the state of a device. If its iSCSI session has just logged in again, wait briefly for the
+ * device to be unblocked, which happens a moment later. Blocks.
  */
 enum disk_state sg_await_running(const struct disk_address *address, bool iscsi);
-/** The unit's sg node, read-write and non-blocking; or a negative errno. Blocks. */
+/**
+ * Open the sg node read-write with O_NONBLOCK. Returns a descriptor or a negative errno. Blocks.
+ */
 int sg_open(const struct disk_address *address, unsigned int sg_minor, const char *run_dir);
-/** Sets each call's error, ->state, and ->fd; ->answered when a check is done. */
+/**
+ * Send the commands of an sg_send_job. Sets ->state and ->fd of the job and ->error of each call.
+ * Also sets ->answered of the call if a ->check job has read the response.
+ */
 void sg_send_run(struct crew_job *job);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * States of devices: the kernel sends no event when one goes offline. What is looked at is cheap
- * and does not grow with the number of devices: one of each port in turn; only when its state is
- * not what it was, all of that port are read, some in one turn of the loop. What
- * else shows a state: every command that was sent or refused, and the end of a rescan.
+ * Poll the states of SCSI devices, because the kernel sends no event when one goes offline. To keep
+ * the cost independent of the number of devices, each poll reads one device per port, round-robin.
+ * Only if its state has changed, a sweep reads all devices of that port, spread over several event
+ * loop iterations. The state is also updated whenever a command is sent or refused, and after a
+ * rescan.
  */
 #include <string.h>
 
@@ -11,10 +12,12 @@
 
 #include "disks-private.h"
 
-#define LOOK_US 250000    /* our limit: a host that goes offline is to be out of use within 1 s */
-#define SWEEP_US 1000     /* to the next part of a sweep */
-#define SWEEP_UNITS 32    /* in one part at least: a busy machine's turn is over too soon */
-#define ISCSI_LOOKS 8     /* sessions tell of most: of these ports only every 8th look */
+#define LOOK_US 250000    /* our own limit: stop using an offline host within 1 s */
+#define SWEEP_US 1000     /* delay between the batches of a sweep */
+/* Minimum batch size, because the time slice ends too early on a busy host. */
+#define SWEEP_UNITS 32
+/* Poll iSCSI ports only every 8th time, because session events cover most of their failures. */
+#define ISCSI_LOOKS 8
 
 static void look_at(struct disks *disks, struct unit *unit)
 {
@@ -27,7 +30,7 @@ static void look_at(struct disks *disks, struct unit *unit)
 	units_set_state(disks, unit, state);
 }
 
-/* The unit that was not looked at for the longest time. */
+/* Return the device that was polled least recently. */
 static struct unit *next_unit(struct port *port)
 {
 	struct unit *unit = list_first(&port->units, struct unit, node);
@@ -37,7 +40,7 @@ static struct unit *next_unit(struct port *port)
 	return unit;
 }
 
-/* So many were @looked at in this part before; returns how many by now. */
+/* Continue a sweep. @polled is the number of devices read in this batch; returns the new number. */
 static size_t sweep(struct disks *disks, struct port *port, size_t looked)
 {
 	for (; port->sweep_left > 0 &&

@@ -32,7 +32,9 @@ static void closedirp(DIR **directory)
 		closedir(*directory);
 }
 
-/* The first entry of a folder that begins with @prefix. Without the 32 KiB that opendir() takes. */
+/*
+ * Find the first directory entry that starts with @prefix. Avoids the 32 KiB buffer of opendir().
+ */
 static bool find_entry(int at, const char *path, const char *prefix, char *out, size_t size)
 {
 	cleanup(closep) int fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -138,7 +140,9 @@ uint64_t sysfs_read_sequence(const struct disk_address *address, const char *nam
 	return strtoull(text, NULL, 10);
 }
 
-/* The device's folder is @at: one walk through sysfs for all that is read of it. */
+/*
+ * @at is the device's sysfs directory, so that its path is resolved only once for all attributes.
+ */
 static void read_sg(int at, struct sysfs_device *out)
 {
 	char name[32];
@@ -161,7 +165,9 @@ static void read_block(int at, struct sysfs_device *out)
 
 	if (!find_entry(at, "block", "", name, sizeof(name)))
 		return;
-	/* All in one file: MAJOR=8 MINOR=16 DEVNAME=sdb DEVTYPE=disk DISKSEQ=9, a line each. */
+	/*
+	 * One file has it all, one per line: MAJOR=8 MINOR=16 DEVNAME=sdb DEVTYPE=disk DISKSEQ=9.
+	 */
 	snprintf(path, sizeof(path), "block/%s/uevent", name);
 	if (text_file_read(at, path, text, sizeof(text)) <= 0 || !strstr(text, "MAJOR="))
 		return;

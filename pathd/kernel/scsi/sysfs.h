@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What sysfs says about SCSI devices, and the few files there that are written. Nothing here
- * knows the table; reads are of the kernel's memory and return at once, writes and the list of all
- * can block.
+ * Read and write the sysfs attributes of SCSI devices. This module does not use the device table.
+ * Reads only access kernel memory and return immediately. Writes and listing all devices can block.
  * Source: Linux Documentation/ABI/testing/sysfs-bus-scsi, sysfs-class-scsi_host.
  */
 #pragma once
@@ -13,69 +12,81 @@
 
 #include "address.h"
 
-/** One device as sysfs shows it. */
+/** The sysfs attributes of one SCSI device. */
 struct sysfs_device {
 	struct disk_address address;
 	bool is_disk; /* peripheral device type 0 */
 	enum disk_state state;
 	bool has_sg;
 	unsigned int sg_minor;
-	dev_t block; /* 0: no block device */
+	dev_t block; /* 0 if it has no block device */
 	char name[32];
 	uint64_t size_sectors;
-	uint64_t sequence; /* as sysfs_read_sequence() */
+	uint64_t sequence; /* diskseq; see sysfs_read_sequence() */
 };
 
-/** Returns 0, or -ENOENT when there is no such device. */
+/** Read the attributes of a device. Returns 0, or -ENOENT if it does not exist. */
 int sysfs_read_device(const struct disk_address *address, struct sysfs_device *out);
 
-/** Devices of all ports; @visit may be called for one that is just ending. Returns 0 or -errno. */
+/**
+ * Call @visit for every SCSI device, possibly for one that is being removed. Returns 0 or -errno.
+ */
 int sysfs_visit_devices(void (*visit)(void *owner, const struct disk_address *address),
 			void *owner);
 
-/** OFFLINE also when the device is gone. */
+/** Read the state of a device. Returns DISK_OFFLINE if the device does not exist. */
 enum disk_state sysfs_read_state(const struct disk_address *address);
 
-/** Has a map of ours, or of multipathd's, the unit's block device @name? */
+/** Return true if a map of pathd or multipathd holds the block device @name of this SCSI device. */
 bool sysfs_is_mapped(const struct disk_address *address, const char *name);
 
-/** Size in sectors of 512 bytes of block device @name; 0 when it is gone. */
+/** Return the size of the block device @name in 512-byte sectors, or 0 if it does not exist. */
 uint64_t sysfs_read_size(const char *name);
 
-/** The number that no other disk of this boot has, of block device @name of the unit; 0: none. */
+/**
+ * Return the diskseq of the block device @name, which is unique until reboot, or 0 if it has none.
+ */
 uint64_t sysfs_read_sequence(const struct disk_address *address, const char *name);
 
-/** Is there @folder@name below the device? */
+/** Return true if the path @directory followed by @name exists in the device's sysfs directory. */
 bool sysfs_exists(const struct disk_address *address, const char *folder, const char *name);
 
-/** First line of the device's attribute @file; false: none. */
+/** Read the first line of the device attribute @file. Returns false if there is none. */
 bool sysfs_read_attribute(const struct disk_address *address, const char *file, char *out,
 			  size_t size);
 
-/** "iscsi_tcp"; false: no such host. */
+/**
+ * Read the driver name of a host, such as "iscsi_tcp". Returns false if the host does not exist.
+ */
 bool sysfs_host_driver(uint32_t host, char *out, size_t size);
 
-/** "session3": the host's only iSCSI session; false: it has none. */
+/**
+ * Get the name of the host's only iSCSI session, such as "session3". Returns false if it has none.
+ */
 bool sysfs_host_session(uint32_t host, char *out, size_t size);
 
-/** The iSCSI session is in full-feature phase. */
+/** Return true if the iSCSI session is in the full-feature phase. */
 bool sysfs_session_logged_in(const char *session);
 
-/** False: no such file or link below /sys/class. */
+/** Return true if /sys/class/@class_name/@name exists. */
 bool sysfs_class_exists(const char *class_name, const char *name);
 
-/** One line of a file below /sys/class, which @format names; false: none. */
+/**
+ * Read one line of a file in /sys/class; @format gives its path. Returns false if there is none.
+ */
 __attribute__((format(printf, 3, 4))) bool sysfs_read_class(char *out, size_t size,
 							    const char *format, ...);
 
-/* Blocking. Return 0 or a negative errno. */
+/* The following functions block. They return 0 or a negative errno. */
 
-/** @file of the device: "delete", "rescan", "state". */
+/** Write a device attribute, such as "delete", "rescan" or "state". */
 int sysfs_write_attribute(const struct disk_address *address, const char *file,
 			  const char *value);
-/** @file of the host: "eh_deadline". */
+/** Write a host attribute, such as "eh_deadline". */
 int sysfs_write_host(uint32_t host, const char *file, const char *value);
-/** Scan the port for one LUN; all LUNs that it reports with @lun NULL. */
+/** Scan the port for one LUN or, if @lun is NULL, for all LUNs that it reports. */
 int sysfs_scan(const struct disk_port *port, const uint64_t *lun);
-/** Let udev look at the block device anew. @action: "add" or "change" */
+/**
+ * Trigger a uevent, so that udev processes the block device again. @action is "add" or "change".
+ */
 int sysfs_trigger(const char *name, const char *action);

@@ -6,7 +6,9 @@
 
 #define BUCKETS_FIRST 256
 
-/* Every bit of the key reaches every bit of the index; the constants are MurmurHash3's. */
+/*
+ * Mix the key so that every bit affects every bit of the index. The constants are from MurmurHash3.
+ */
 static size_t bucket_of(uint64_t key, size_t buckets)
 {
 	key = (key ^ key >> 33) * 0xff51afd7ed558ccdU;
@@ -85,7 +87,7 @@ struct port *disk_table_port(struct disk_table *table, const struct disk_port *a
 	crew_lane_init(&port->send);
 	crew_lane_init(&port->work);
 	crew_lane_init(&port->open);
-	/* First, for those that come soon after. */
+	/* Insert at the head, because lookups for the port's devices follow soon. */
 	list_prepend(&table->ports, &port->node);
 	return port;
 }
@@ -131,7 +133,7 @@ static void insert(struct disk_table *table, struct unit *unit)
 			    &unit->in_device);
 }
 
-/* Twice the buckets; without memory for them the chains get longer. */
+/* Double the number of buckets. If out of memory, keep the old ones; the chains just get longer. */
 static void grow(struct disk_table *table)
 {
 	const size_t count = table->buckets * 2;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The kernel's SCSI devices, as the loop knows them: units by address and by block device, in
- * lists below their ports. No I/O; loop thread only.
+ * The table of the kernel's SCSI devices. Devices are indexed by address and by block device
+ * number, and listed under their target ports. These functions do no I/O. Loop thread only.
  */
 #pragma once
 
@@ -15,31 +15,34 @@ struct disks;
 struct sd_event_source;
 struct sg_channel;
 
-/** A SCSI target port. It stays while it has units, or commands that wait for some. */
+/**
+ * A SCSI target port. It exists at least as long as it has devices or commands that wait for a
+ * scan.
+ */
 struct port {
 	struct disks *disks;
 	struct disk_port address;
 	struct list node; /* in table->ports */
 	struct list units;
 	size_t unit_count;
-	bool iscsi;  /* iscsi_tcp: a session of the network side */
-	bool ours;   /* its units are told */
-	bool gone;   /* with its host */
-	uint32_t command_s; /* see disks_timeouts(); 0: the kernel's own */
+	bool iscsi;  /* the port of an iscsi_tcp session */
+	bool ours;   /* pathd manages it and reports its devices */
+	bool gone;   /* its SCSI host was removed */
+	uint32_t command_s; /* see disks_timeouts(); 0 keeps the kernel's default */
 	uint32_t recover_s;
-	bool target_told;  /* as one that has disks */
-	bool luns_changed; /* to be told */
-	struct crew_lane send; /* commands to sg */
+	bool target_told;  /* reported to the owner as having disks */
+	bool luns_changed; /* the luns() callback is pending */
+	struct crew_lane send; /* sg commands and test reads */
 	struct crew_lane work; /* scans, deletions, writes to sysfs */
-	struct crew_lane open; /* opens that tell who has a disk */
-	struct list scans;     /* struct scan: LUNs that are looked for */
-	size_t sweep_left;     /* units whose state is to be read: see states.c */
-	bool sweep_again;      /* states changed since the last sweep began */
+	struct crew_lane open; /* O_EXCL opens that detect users of a disk */
+	struct list scans;     /* struct scan; scans in flight */
+	size_t sweep_left;     /* devices whose state must still be read; see states.c */
+	bool sweep_again;      /* a state has changed since the last sweep began */
 };
 
 /** A SCSI device. */
 struct unit {
-	struct disk disk; /* what is told; ->device is 0 until udev is done with it */
+	struct disk disk; /* as reported; ->device is 0 until udev has processed it */
 	struct port *port;
 	struct list node;       /* in port->units */
 	struct list in_address; /* hash chains */
@@ -47,22 +50,22 @@ struct unit {
 	bool is_disk; /* peripheral device type 0 */
 	bool has_sg;
 	unsigned int sg_minor;
-	bool ending;   /* its deletion was asked for */
-	bool proving;  /* a READ of ours is with its block device */
-	bool renewing; /* its requests are made anew, */
-	bool renew_again; /* and must be once more after that */
-	bool lent;     /* it had no scheduler, and has one while it is below a map */
-	uint32_t declined; /* ->list of the last REPORT LUNS that it refused, being gone itself */
-	bool claiming; /* to be marked soon, see claims.c */
-	bool opening;  /* to learn whether it is held, see held.c; */
-	bool held;     /* as it was found */
-	uint64_t held_ms; /* when that was asked; 0: never */
+	bool ending;   /* its deletion was requested */
+	bool proving;  /* a test read is in flight on its block device */
+	bool renewing; /* its requests are being reallocated; see renew.c */
+	bool renew_again; /* they must be reallocated once more afterwards */
+	bool lent;     /* it had no I/O scheduler; pathd set one while it is in a map */
+	uint32_t declined; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
+	bool claiming; /* its claim marker is not written yet; see claims.c */
+	bool opening;  /* an O_EXCL open is in flight; see held.c */
+	bool held;     /* the last such open found an exclusive user */
+	uint64_t held_ms; /* when that open was requested; 0 if never */
 	struct disk_usage usage;
-	/* What the kernel has; told in ->disk when udev is done. */
+	/* The block device in the kernel. It is copied to ->disk when udev has processed it. */
 	dev_t block;
 	char block_name[32];
-	struct sd_event_source *settle; /* while udev is waited for */
-	struct sg_channel *channel;     /* NULL: no command since long */
+	struct sd_event_source *settle; /* timeout while waiting for udev */
+	struct sg_channel *channel;     /* NULL if no command was sent recently */
 };
 
 struct disk_table {
@@ -73,24 +76,24 @@ struct disk_table {
 	size_t count;
 };
 
-/** Returns 0 or -ENOMEM. */
+/** Initialize the table. Returns 0 or -ENOMEM. */
 int disk_table_open(struct disk_table *table);
-/** The units were removed by the caller. */
+/** Free the hash buckets. The caller must have removed all devices. */
 void disk_table_close(struct disk_table *table);
 
 struct port *disk_table_find_port(const struct disk_table *table, const struct disk_port *address);
-/** Finds or makes. NULL: no memory. */
+/** Find or create a port. Returns NULL if out of memory. */
 struct port *disk_table_port(struct disk_table *table, const struct disk_port *address);
-/** Nothing refers to it any more. */
+/** Remove and free a port that is no longer referenced. */
 void disk_table_remove_port(struct port *port);
 
 struct unit *disk_table_find(const struct disk_table *table, const struct disk_address *address);
 struct unit *disk_table_find_device(const struct disk_table *table, dev_t device);
-/** A new unit; NULL: no memory. Its port exists. */
+/** Add a device to an existing port. Returns NULL if out of memory. */
 struct unit *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun);
-/** The block device that is told; 0 for none. */
+/** Set the block device number that is reported and indexed; 0 for none. */
 void disk_table_set_device(struct disk_table *table, struct unit *unit, dev_t device);
-/** Takes it out and frees it. */
+/** Remove a device from the table and free it. */
 void disk_table_remove(struct disk_table *table, struct unit *unit);
 
 bool port_equal(const struct disk_port *a, const struct disk_port *b);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Ports of other transports than iSCSI: which they are, and what they are called. */
+/* Determine the transport and the name of target ports that do not use iSCSI. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #include "disks-private.h"
 
-/* Where the host hangs in the tree of devices: "" when that cannot be read. */
+/* Get the path of the host in the sysfs device tree, or "" if it cannot be resolved. */
 static void host_path(uint32_t host, char out[PATH_MAX])
 {
 	char link[64];
@@ -52,7 +52,7 @@ static const char *transport_of(uint32_t host)
 	return strstr(text, "/virtio") ? "virtio" : strstr(text, "/usb") ? "usb" : "scsi";
 }
 
-/* A name that stays the same over a reboot, if the transport has one. */
+/* Get a name that is stable across reboots. Returns false if the transport has none. */
 static bool stable_name(const struct port *port, const char *transport, char *out, size_t size)
 {
 	struct disk_address address = { .port = port->address };

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * READ commands go to the block device, by libaio and past the page cache: so what is proven is the
- * way that a map's I/O takes, with sd and its queue, and not only the device behind them. A read
- * that fails there is asked again through sg for its sense. Opening and io_submit() can sleep, so a
- * job does both; a read that hangs holds its unit's next ones off, and its memory until it ends.
+ * Send test reads (READ commands) through the block device, with libaio and O_DIRECT. This tests
+ * the same route that the I/O of a map takes, including sd and its queue, and not only the SCSI
+ * device. A read that fails is repeated through sg to get its sense data.
+ *
+ * open() and io_submit() can block, so a worker job does both. A hung read keeps its memory until
+ * it completes, and further test reads of that device are refused until then.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,42 +25,42 @@
 #include "disks-private.h"
 #include "sg-send.h"
 
-#define READS_MAX 256   /* at a time; the kernel keeps memory for as many */
+#define READS_MAX 256   /* concurrent reads; the kernel reserves memory for each */
 #define ALIGNMENT 4096  /* suffices for any block size in use */
 
 struct trials {
 	io_context_t context;
-	int fd; /* eventfd: reads have ended */
+	int fd; /* eventfd; signals completed reads */
 	sd_event_source *source;
 	size_t outstanding;
-	int reads_max; /* 0: none are possible */
-	int error;     /* why not READS_MAX */
+	int reads_max; /* 0 if AIO is unavailable */
+	int error;     /* why reads_max is below READS_MAX */
 };
 
 struct trial {
 	struct crew_job job;
-	struct crew_lane closing; /* of its own: it waits for nobody else's disk */
+	struct crew_lane closing; /* a separate queue, so close() waits for no other disk */
 	struct disks *disks;
 	struct disk_call *call;
 	struct disk_address address;
 	dev_t device;
 	char name[32];
 	char run_dir[128];
-	io_context_t context; /* of all reads, and their eventfd: a job may outlive the rest */
+	io_context_t context; /* this and notify_fd are copies: a job may outlive the module */
 	int notify_fd;
 	int fd;
 	struct iocb iocb;
 	void *buffer;
 	uint64_t offset;
 	bool iscsi;
-	enum disk_state state; /* as seen */
-	int error;      /* of submitting; 0 or a negative errno */
-	bool submitted; /* as the loop knows */
+	enum disk_state state; /* the device state that the job found */
+	int error;      /* result of submitting: 0 or a negative errno */
+	bool submitted; /* the loop has processed the completion of the submit job */
 	bool ended;
-	long result;    /* bytes, or a negative errno */
+	long result;    /* bytes read, or a negative errno */
 };
 
-/* ---- which commands ---- */
+/* ---- selecting commands ---- */
 
 struct extent {
 	uint64_t offset; /* bytes */
@@ -97,7 +99,7 @@ bool trial_wanted(const struct unit *unit, const struct disk_call *call)
 	       decode_read(&call->copy, &extent);
 }
 
-/* ---- in a thread ---- */
+/* ---- worker thread ---- */
 
 static int open_block(const struct trial *trial)
 {
@@ -117,7 +119,7 @@ static int open_block(const struct trial *trial)
 	}
 	if (fd < 0)
 		return -errno;
-	/* The name may be another device's by now. */
+	/* Another device may have reused the name. */
 	if (fstat(fd, &status) < 0 || !S_ISBLK(status.st_mode) || status.st_rdev != trial->device) {
 		close(fd);
 		return -ENODEV;
@@ -150,7 +152,7 @@ static void submit(struct crew_job *job)
 		trial->error = result < 0 ? result : -EAGAIN;
 }
 
-/* ---- in the loop ---- */
+/* ---- loop thread ---- */
 
 static void free_trial(struct trial *trial)
 {
@@ -173,11 +175,14 @@ static void on_closed(struct crew_job *job, bool ended)
 	struct trial *trial = container_of(job, struct trial, job);
 
 	if (ended)
-		trial->fd = -1; /* the process does it */
+		trial->fd = -1; /* process exit closes it */
 	free_trial(trial);
 }
 
-/* Not in the loop: who reads the disk's partitions just then, and waits for it, has its lock. */
+/*
+ * Close the block device in a worker thread. close() needs the disk's lock, which a partition scan
+ * may hold while it waits for the disk.
+ */
 static void release_trial(struct disks *disks, struct trial *trial)
 {
 	if (trial->fd < 0) {
@@ -201,7 +206,7 @@ static struct unit *unit_of(const struct trial *trial)
 	return disk_table_find(&trial->disks->table, &trial->address);
 }
 
-/* The read has ended, or could not be begun. */
+/* Finish a read that has completed or could not be submitted. */
 static void end_trial(struct trial *trial, long result)
 {
 	struct disks *disks = trial->disks;
@@ -226,8 +231,9 @@ static void end_trial(struct trial *trial, long result)
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
 	} else if (unit && unit->has_sg && !unit->ending) {
 		/*
-		 * Good news from there would be of another way than the one asked about. Where only
-		 * the kernel had no room for one more read, they are better than none.
+		 * Repeat the read through sg to get its sense data. Success there does not count,
+		 * because it bypasses the block device. The exception is -EAGAIN: if the kernel
+		 * only lacked AIO capacity, the sg result is better than none.
 		 */
 		call->unproven = result != -EAGAIN;
 		call->stage = CALL_WAITING;
@@ -242,7 +248,10 @@ static void on_submitted(struct crew_job *job, bool ended)
 	struct trial *trial = container_of(job, struct trial, job);
 
 	if (ended) {
-		/* What the kernel reads into stays. */
+		/*
+		 * If the read was submitted, leak its buffer, because the kernel may still write to
+		 * it.
+		 */
 		sd_event_source_disable_unref(trial->call->deadline);
 		if (trial->error == 0)
 			return;
@@ -279,7 +288,7 @@ static int on_ended(sd_event_source *source, int fd, uint32_t revents, void *use
 			trial->ended = true;
 			trial->result = (long)events[i].res;
 			if (!trial->submitted)
-				continue; /* the answer was faster than the job's end */
+				continue; /* the read completed before the submit job did */
 			trials->outstanding--;
 			end_trial(trial, trial->result);
 		}
@@ -327,9 +336,9 @@ void trial_send(struct disks *disks, struct unit *unit, struct disk_call *call)
 	crew_submit(disks->crew, &unit->port->send, &trial->job);
 }
 
-/* ---- set-up ---- */
+/* ---- setup ---- */
 
-/* All programs share what fs.aio-max-nr allows: databases may have taken most of it, or all. */
+/* All programs share the fs.aio-max-nr limit, and databases may have used most or all of it. */
 static void begin_reads(struct trials *trials)
 {
 	for (int reads = READS_MAX; reads > 0 && !trials->context; reads /= 4) {
@@ -380,7 +389,7 @@ void trials_close(struct disks *disks)
 	if (!trials)
 		return;
 	sd_event_source_disable_unref(trials->source);
-	/* With a read that hangs this would wait for it; its memory stays, too. */
+	/* io_destroy() would wait for a hung read. Skip it in that case and leak the memory. */
 	if (trials->outstanding == 0 && trials->context)
 		io_destroy(trials->context);
 	if (trials->fd >= 0)

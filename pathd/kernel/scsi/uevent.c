@@ -15,7 +15,7 @@ struct properties {
 	const char *attention;
 	const char *major;
 	const char *minor;
-	const char *asked_for; /* SYNTH_UUID: by whom, or 0 */
+	const char *asked_for; /* SYNTH_UUID; set only in synthetic uevents */
 };
 
 static enum uevent_action parse_action(const char *word, size_t length)
@@ -99,7 +99,7 @@ int uevent_decode(const char *bytes, size_t length, struct uevent *out)
 		read_property(next, &properties);
 	slash = strrchr(at, '/');
 	action = parse_action(bytes, (size_t)(at - bytes));
-	/* For udev's sake, mostly by ourselves. */
+	/* A synthetic "change" is only meant for udev, and pathd itself triggers most of them. */
 	if (action == UEVENT_CHANGE && properties.asked_for[0])
 		action = UEVENT_OTHER;
 	*out = (struct uevent){

@@ -9,7 +9,7 @@
 
 #include "uevent.h"
 
-#define UDEV_WAIT_US 2000000 /* our limit: longer than udev takes, but for a storm */
+#define UDEV_WAIT_US 2000000 /* our own limit; udev is faster except in an event storm */
 
 static void tell_changed(struct disks *disks, const struct unit *unit)
 {
@@ -24,7 +24,10 @@ void disks_later(struct disks *disks)
 	sd_event_source_set_enabled(disks->later, SD_EVENT_ONESHOT);
 }
 
-/* The set of LUNs changed; @expected: by our own doing, which whoever asked for it knows. */
+/*
+ * Schedule the luns() callback. @expected means that pathd caused the change, so for an iSCSI port
+ * the requester already knows about it.
+ */
 static void note_luns(struct disks *disks, struct port *port, bool expected)
 {
 	if (port->iscsi && expected)
@@ -38,7 +41,7 @@ void units_tell_later(struct disks *disks)
 	struct port *port;
 	bool again;
 
-	/* What is told may change the list of ports: begin anew after each. */
+	/* A callback may change the list of ports, so restart the iteration after each one. */
 	do {
 		again = false;
 		list_for_each(port, &disks->table.ports, node) {
@@ -97,7 +100,7 @@ static struct unit *add_unit(struct disks *disks, const struct disk_address *add
 	return unit;
 }
 
-/* The unit has no block device any more. */
+/* Handle the removal of the device's block device. */
 static void drop_block(struct disks *disks, struct unit *unit)
 {
 	const struct disk disk = unit->disk;
@@ -121,7 +124,7 @@ void units_remove(struct disks *disks, struct unit *unit)
 
 	claims_unit_gone(disks, unit);
 	drop_block(disks, unit);
-	channel = unit->channel; /* what was told may have sent a command */
+	channel = unit->channel; /* read it only now: the callback may have sent a command */
 	disk_table_remove(&disks->table, unit);
 	note_luns(disks, port, expected);
 	if (channel)
@@ -143,7 +146,10 @@ void units_look(struct disks *disks, struct unit *unit)
 	uint64_t size_sectors = unit->disk.size_sectors;
 	uint64_t sequence = unit->disk.sequence;
 
-	/* It may have been taken away and found again at the same place. */
+	/*
+	 * The disk may have been removed and added again at the same address, which changes its
+	 * diskseq.
+	 */
 	if (unit->disk.device != 0) {
 		size_sectors = sysfs_read_size(unit->disk.name);
 		sequence = sysfs_read_sequence(&address, unit->disk.name);
@@ -157,9 +163,9 @@ void units_look(struct disks *disks, struct unit *unit)
 	tell_changed(disks, unit);
 }
 
-/* ---- block devices, and udev's work on them ---- */
+/* ---- block devices and waiting for udev ---- */
 
-/* The block device may be told. */
+/* Report the block device to the owner; there is no further wait for udev. */
 static void settle(struct disks *disks, struct unit *unit, const struct sysfs_device *found)
 {
 	unit->settle = sd_event_source_disable_unref(unit->settle);
@@ -201,7 +207,7 @@ static bool udev_knows(dev_t device)
 	return access(path, F_OK) == 0;
 }
 
-/* False: the unit had it already. */
+/* Record the block device. Returns false if it was already recorded. */
 static bool set_block(struct disks *disks, struct unit *unit, dev_t device, const char *name)
 {
 	if (unit->block == device && strcmp(unit->block_name, name) == 0)
@@ -212,7 +218,7 @@ static bool set_block(struct disks *disks, struct unit *unit, dev_t device, cons
 	return true;
 }
 
-/* False: nobody to wait for. */
+/* Start waiting for udev. Returns false if udev is not running or the timer cannot be created. */
 static bool await_udev(struct disks *disks, struct unit *unit)
 {
 	return access("/run/udev/control", F_OK) == 0 &&
@@ -239,7 +245,7 @@ void units_apply(struct disks *disks, const struct sysfs_device *found, bool ude
 
 	if (found->block != 0)
 		same_unit_add(disks, found->block);
-	/* What ended and what is there now are two devices. */
+	/* The device that was being deleted and the one that was found are different devices. */
 	if (unit && unit->ending) {
 		units_remove(disks, unit);
 		unit = NULL;
@@ -263,7 +269,7 @@ void units_apply(struct disks *disks, const struct sysfs_device *found, bool ude
 	}
 }
 
-/* ---- the kernel's events ---- */
+/* ---- kernel uevents ---- */
 
 static void on_device_event(struct disks *disks, struct unit *unit,
 			    const struct disk_address *address, const struct uevent *uevent)
@@ -277,7 +283,7 @@ static void on_device_event(struct disks *disks, struct unit *unit,
 			add_unit(disks, address, uevent->is_disk_type);
 		break;
 	case UEVENT_REMOVE:
-		/* Of an older device, if there is one now. */
+		/* If a device exists at this address now, the event is for an earlier one. */
 		if (unit && !sysfs_exists(address, "type", ""))
 			units_remove(disks, unit);
 		break;
@@ -339,7 +345,7 @@ static void on_host_gone(struct disks *disks, const char *name)
 	disks_later(disks);
 }
 
-/* Also a disk that is not ours may show one of our units. */
+/* Index every disk by WWID: a disk that pathd does not manage may belong to one of its LUNs. */
 static void note_shown(struct disks *disks, const struct uevent *uevent)
 {
 	if (uevent->subject != UEVENT_DISK || uevent->device == 0)
