@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * SCSI disks of the kernel: which there are (udev and sysfs), commands of our own to them (sg,
- * asynchronous), scanning for single LUNs, rescanning a size, ending a device.
+ * The kernel's SCSI disks. This module tracks them through udev and sysfs, sends pathd's own
+ * commands to them asynchronously through sg, scans for single LUNs, rescans sizes and deletes
+ * devices.
  *
- * Threads: called from the loop, never blocks; what can block (writes to sysfs) runs in a thread of
- * its own; callbacks come in the loop, never from inside a call.
+ * Threads: called from the main event loop, and never blocks. Operations that can block, such as
+ * sysfs writes, run in worker threads. Callbacks run in the event loop, never from within a call.
  */
 #pragma once
 
@@ -17,7 +18,7 @@ struct disks;
 #define DISK_IDENTITY_SIZE 264
 #define DISK_MARK_SIZE 40
 
-/** A SCSI target port as the kernel numbers it; iSCSI: channel and target are 0. */
+/** The kernel's address of a SCSI target port. For iSCSI, channel and target are 0. */
 struct disk_port {
 	uint32_t host;
 	uint32_t channel;
@@ -26,122 +27,139 @@ struct disk_port {
 
 enum disk_state {
 	DISK_RUNNING,
-	DISK_BLOCKED, /* its session is away, I/O waits in the kernel */
+	DISK_BLOCKED, /* its session is down; the kernel queues I/O */
 	DISK_OFFLINE, /* offline, transport-offline: I/O fails */
 };
 
 struct disk {
 	struct disk_port port;
-	uint64_t lun;           /* as struct plane_command has it */
-	dev_t device;           /* of its block device; 0: it has none (yet) */
-	uint64_t sequence;      /* likewise, never used again as that is; 0: the kernel has none */
-	char name[32];          /* "sdb"; "" without one */
-	uint64_t size_sectors;  /* of 512 bytes */
+	uint64_t lun;           /* same encoding as in struct plane_command */
+	dev_t device;           /* the block device; 0: none (yet) */
+	uint64_t sequence; /* diskseq, which unlike ->device is never reused; 0: not available */
+	char name[32];          /* "sdb"; "" without a block device */
+	uint64_t size_sectors;  /* 512-byte sectors */
 	enum disk_state state;
 };
 
-/** A port of another transport than iSCSI that has disks. */
+/** A non-iSCSI target port that has disks. */
 struct disk_target {
 	struct disk_port port;
 	char transport[16]; /* "fc", "sas", "virtio", "scsi_debug", "ata", "usb", "scsi" */
-	char name[64];      /* stable where there is one: a WWPN, a SAS address; else HOST:CHANNEL:TARGET */
+	char name[64]; /* a stable name (WWPN, SAS address) if possible, else HOST:CHANNEL:TARGET */
 };
 
 struct disks_events {
-	/** A block device came, or its size or state changed. */
+	/** A block device was added, or its size or state changed. */
 	void (*changed)(void *owner, const struct disk *disk);
 	void (*removed)(void *owner, const struct disk *disk);
-	/** SDEV_UA_… of a uevent: a unit attention that the kernel met. */
+	/** The kernel reported a unit attention (SDEV_UA in a uevent). */
 	void (*attention)(void *owner, const struct disk *disk, uint8_t asc, uint8_t ascq);
-	/** Disks came to, or all went from, a port of another transport. */
+	/** A non-iSCSI port has gained disks or lost its last one. */
 	void (*target)(void *owner, const struct disk_target *target);
-	/** The set of LUNs behind a port changed. */
+	/** The set of LUNs on a port has changed. */
 	void (*luns)(void *owner, const struct disk_port *port);
 	/**
-	 * A command of ours has had no answer for @waited_ms, which is longer than disks_timeouts() allows;
-	 * again each second. Is it at the target at all?
+	 * One of pathd's commands has had no response for @waited_ms, which exceeds the limit set
+	 * by disks_timeouts(). It may not even have been sent to the target. Repeated every second.
 	 */
 	void (*overdue)(void *owner, const struct disk_port *port, uint32_t waited_ms);
 };
 
-/** disks_open - may block (reads sysfs). Other transports are told only with @all_transports. */
+/**
+ * disks_open - start tracking disks. Non-iSCSI ports are reported only with @all_transports. May
+ * block, because it reads sysfs.
+ */
 int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	       const struct disks_events *events, void *owner, struct disks **out,
 	       struct fault *fault);
 void disks_close(struct disks *disks);
 
-/** Fewer disks can be read at a time than wished for: @fault says why, and what to do. */
+/**
+ * Returns true if fewer concurrent test reads are possible than intended. @fault then has the
+ * reason and a hint.
+ */
 bool disks_lack_reads(const struct disks *disks, struct fault *fault);
 
 /**
- * As plane_ops.execute; the unit's device is made by a scan of this one LUN when there is none.
- * Outcome NOT_SENT: there is no such unit. REPORT LUNS where LUN 0 is none: the port is scanned.
+ * disks_execute - implement plane_ops.execute. If the LUN has no device, a scan of that one LUN
+ * creates it. The outcome is NOT_SENT if the LUN does not exist. For REPORT LUNS, the whole port is
+ * scanned if LUN 0 does not exist.
  */
 void disks_execute(struct disks *disks, const struct disk_port *port,
 		   struct plane_command *command);
 
-/** False: no device. */
+/** Returns false if the LUN has no device. */
 bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		struct disk *out);
-/** Is there anything of it, also when its end was asked for? */
+/** Returns whether the LUN still has a device, including one that is being deleted. */
 bool disks_have(const struct disks *disks, const struct disk_port *port, uint64_t lun);
 bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out);
 /**
- * What the kernel takes the unit for, which read VPD page 83h by itself when it met it, in the form
- * of udev's ID_SERIAL: "36001405…". False: nothing, or of a form that cannot be compared.
+ * disks_identity - get the WWID that the kernel read from VPD page 0x83 when it added the LUN, in
+ * the format of udev's ID_SERIAL: "36001405…". Returns false if there is none, or if its format
+ * cannot be compared.
  */
 bool disks_identity(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		    char text[DISK_IDENTITY_SIZE]);
 /**
- * disks_of_unit - the other disks that show the unit of this one: of all transports, whoever made
- * them, as far as the kernel could read who they are.
- * @counts: false: this one is not asked for
+ * disks_of_lun - find the other disks of the same LUN as @device. This covers all transports and
+ * disks created by any program, provided that the kernel could read their WWID.
+ * @filter: returns false for disks to skip
  *
- * Returns how many of them were found; at most @max.
+ * Returns the number of disks found, at most @max.
  */
 size_t disks_of_unit(const struct disks *disks, dev_t device,
 		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max);
-/** The same of all disks that @mark is for: of disks_claim_identity(), and not "". */
+/**
+ * Like disks_of_lun(), for all disks that @mark covers. @mark is the name of a claim marker from
+ * disks_claim_identity(), and must not be "".
+ */
 size_t disks_of_mark(const struct disks *disks, const char *mark,
 		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max);
-/** Disks of a port; how many there are, of which @max are filled. */
+/** Stores up to @max LUNs of the port's disks in @luns, and returns their total number. */
 size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint64_t *luns,
 		  size_t max);
 void disks_visit_targets(const struct disks *disks,
 			 void (*visit)(void *owner, const struct disk_target *target), void *owner);
 
-/** Let the kernel read the size again; changed() follows if it differs. */
+/** Makes the kernel read the size again. ->changed() follows if it differs. */
 void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**
- * disks_renew - the kernel shall use none of the requests again that it refuses, or is about to refuse,
- * because the port's session is lost: see scsi/renew.c. It is done some seconds later.
+ * disks_realloc_requests - make the kernel reallocate the block requests of the port's disks, so
+ * that it does not reuse those that it rejects because the session has failed. This happens a few
+ * seconds later. See scsi/renew.c.
  */
 void disks_renew(struct disks *disks, const struct disk_port *port);
-/** No map has a disk of the port any more: what they were lent for disks_renew() ends. */
+/**
+ * Removes the temporary I/O schedulers that disks_realloc_requests() has set. Call it when no map
+ * uses a disk of the port any more.
+ */
 void disks_end_loans(struct disks *disks, const struct disk_port *port);
-/** Take offline devices back into service after a login. */
+/** Sets the port's offline devices back to running after a login. */
 void disks_revive(struct disks *disks, const struct disk_port *port);
 /**
- * How long the kernel waits for a command of a map (device/timeout), and for its error handling
- * before it ends that by a reset of the host (eh_deadline), seconds, 1 .. 600: of all disks of the
- * port, and of those that come.
+ * disks_timeouts - set the kernel's timeouts for all current and future disks of the port.
+ * @command_s: the command timeout (device/timeout), 1 .. 600 seconds
+ * @recover_s: the time for error handling before a host reset (eh_deadline), 1 .. 600 seconds
  */
 void disks_timeouts(struct disks *disks, const struct disk_port *port, uint32_t command_s,
 		    uint32_t recover_s);
 /**
- * One command at a time goes to a device (queue_depth), or where that is so: @depth, or as many as
- * its host takes.
- * @lun: NULL: to each of the port
+ * disks_depth - throttle a device to one command at a time (queue_depth), or undo that.
+ * @lun: NULL for all LUNs of the port
+ * @depth: 1 throttles the device. A higher value applies only if the current depth is 1, and is
+ *   reduced until the SCSI host accepts it.
  */
 void disks_depth(struct disks *disks, const struct disk_port *port, const uint64_t *lun,
 		 uint32_t depth);
 /**
- * disks_check_free - has nobody the disk for himself alone, as a mount in whatever namespace does?
- * @since_ms: of the loop's clock, not 0; what was found before does not count
+ * disks_check_free - check that the disk has no exclusive user, such as a mount in any namespace.
+ * @since_ms: event loop time, not 0; results from before this time are ignored
  *
- * Returns 0, -EBUSY, or -EAGAIN: not known yet. After an error the kernel is asked anew: call again.
+ * Returns 0, -EBUSY, or -EAGAIN if the result is not known yet. After an error a new check is
+ * started, so call again.
  */
 int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms);
 /** True if the disk exists, is not being removed, and is not a path of any multipath map. */
@@ -155,30 +173,35 @@ bool disks_is_plain(const struct disks *disks, dev_t device);
 bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe);
 /** Attribute all writes up to the next disks_has_hidden_user() to a known user, such as a map. */
 void disks_ignore_writes(struct disks *disks, dev_t device);
-/** End the device; also one that a scan is about to make. */
+/** Deletes the device, including one that a pending scan is about to create. */
 void disks_forget(struct disks *disks, const struct disk_port *port, uint64_t lun);
-/** The same, unless somebody uses it. */
+/** Like disks_delete(), unless the device is in use. */
 void disks_forget_unused(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**
- * Disks of this port are pathd's (or no more): udev's rules then keep everybody else away from
- * them. Say so before the first scan of the port.
+ * Claims or releases all disks of a port. The udev rules keep other software away from claimed
+ * disks. Claim a port before its first scan.
  */
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed);
-/** The same for one disk of a port whose others are not; it ends with the device. */
+/** Claims or releases one disk of an unclaimed port. The claim is removed with the device. */
 void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_t lun,
 		      bool claimed);
-/** One disk of a port that is claimed is not (or is again); it ends with the device. */
+/**
+ * Exempts one disk from its port's claim, or undoes that. The exemption is removed with the device.
+ */
 void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted);
 /**
- * disks_claim_identity - whatever disk shows this one's unit is pathd's, also one that comes later:
- * udev's rules know it by its identity.
- * @mark: what disks_release_identity() must be given; "" when the unit cannot be marked, because
- *	others may have the same identity
+ * disks_claim_identity - claim all current and future disks of the same LUN as @device. The udev
+ * rules match them by WWID.
+ * @mark: receives the name of the claim marker, for disks_release_identity(). It is "" if the LUN
+ *   cannot be claimed this way, because its WWID may not be unique.
  */
 void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE]);
-/** The same in two steps, for a unit whose disks may not be there. False: it cannot be marked. */
+/**
+ * These two functions split disks_claim_identity() into two steps, for a LUN whose disks may not
+ * exist yet. They return false if the LUN cannot be claimed by WWID.
+ */
 bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE]);
 bool disks_claim_mark(struct disks *disks, const char *mark);
 void disks_release_identity(struct disks *disks, const char *mark);
-/** Let udev's rules see the disk again. */
+/** Makes udev apply its rules to the disk again. */
 void disks_show_again(struct disks *disks, dev_t device);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What was there before the daemon: sessions that run, ports of other transports with disks. */
+/*
+ * Finds and adopts existing kernel iSCSI sessions, and ports of other transports that have disks.
+ */
 #include "kernel.h"
 
 #include <errno.h>
@@ -9,7 +11,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-/** Valid while kernel_found() runs. */
+/** Callback context for kernel_found(). */
 struct look {
 	struct plane *plane;
 	void (*visit)(void *owner, const struct plane_found *found);
@@ -21,7 +23,9 @@ static bool same_port(const struct disk_port *a, const struct disk_port *b)
 	return a->host == b->host && a->channel == b->channel && a->target == b->target;
 }
 
-/* The key, or 0: no memory. */
+/*
+ * Adds @found to plane->found, unless it is a known port. Returns its key, or 0 if out of memory.
+ */
 static uint32_t remember(struct plane *plane, const struct kernel_found *found)
 {
 	struct kernel_found *grown;
@@ -89,7 +93,7 @@ void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct p
 		disks_visit_targets(plane->disks, on_target, &look);
 }
 
-/* Disks came to a port, or the last one went. */
+/* Called when a non-iSCSI port has gained disks or lost its last one. */
 void kernel_on_target(struct plane *plane, const struct disk_target *target)
 {
 	struct kernel_session *session = kernel_session_at(plane, &target->port);
@@ -121,22 +125,24 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 		return result;
 	session->kind = PLANE_FOUND_ISCSI;
 	session->depth = MIN_OF(config->slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
-	session->narrow = true; /* as an earlier daemon may have left them */
+	session->narrow = true; /* an earlier daemon may have left the disks throttled */
 	if (netlink_sessions_host(plane->kernel_sessions, config->session_id, &port.host))
 		kernel_session_set_port(plane, session, &port);
 	kernel_hold_adopt(plane, session, found->running);
 	kernel_session_follow_maps(plane, session, false);
 	if (!found->running) {
-		kernel_hold_begin(plane, session, 0); /* nobody knows how long it has been held */
+		/* it is unknown how long the I/O has been held */
+		kernel_hold_begin(plane, session, 0);
 		return 0;
 	}
 	session->state = KERNEL_SESSION_COMING;
+	/* the previous daemon may have exited before doing this */
 	if (session->mapped)
-		disks_renew(plane->disks, &session->port); /* the last daemon may have had no time for it */
+		disks_renew(plane->disks, &session->port);
 	return 0;
 }
 
-/* One of another transport is there as soon as it is known: in the next turn its commands go. */
+/* A non-iSCSI port is up as soon as it is adopted. Its commands are sent in the next iteration. */
 static int adopt_scsi(struct plane *plane, const struct kernel_found *found,
 		      struct kernel_session *session, struct fault *fault)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Single commands: to the disk, or to wait for the kernel's queue, or back at once. */
+/*
+ * Routes pathd's own SCSI commands. Each one is sent to its disk, queued until the session's kernel
+ * queue runs, or rejected.
+ */
 #include "kernel.h"
 
 #include "pathd/scsi-cdb.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Where many sessions log in, nothing is sent to their units until the last is there: for each disk
- * that comes udev runs its programs, which take the time from the logins.
+ * During a login burst, delays all commands to the new sessions' LUNs until the last session is up.
+ * udev runs its programs for every new disk, which would slow down the remaining logins.
  */
 #include "kernel.h"
 
 #include "manager/timer.h"
 
-#define QUIET_MS 250    /* none has come for so long: that was the last */
-#define LONGEST_MS 8000 /* nobody waits longer */
+#define QUIET_MS 250    /* a gap this long between two sessions ends the burst */
+#define LONGEST_MS 8000 /* upper limit of the delay */
 
 void kernel_crowd_come(struct plane *plane, struct kernel_session *session)
 {

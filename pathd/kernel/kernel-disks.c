@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What disks tell, brought to the maps that use them and to the manager. */
+/* Forwards disk events to the maps that use the disks and to the manager. */
 #include "kernel.h"
 
 #include <string.h>
@@ -55,7 +55,9 @@ static void on_luns(void *owner, const struct disk_port *port)
 		plane->events->nexus_luns(plane->owner, session->session_id);
 }
 
-/* The command may wait for the target's command window, and with it all I/O of the session. */
+/*
+ * The command, and with it all I/O of the session, may be waiting for the target's command window.
+ */
 static void on_overdue(void *owner, const struct disk_port *port, uint32_t waited_ms)
 {
 	struct plane *plane = owner;
@@ -85,7 +87,10 @@ size_t kernel_nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *lun
 	count = disks_luns(plane->disks, &session->port, luns, max);
 	if (session->kind != PLANE_FOUND_ISCSI || count > max)
 		return count;
-	/* A disk that is about to end is nobody's wish. */
+	/*
+	 * Omit disks that are being deleted, so that they are not mistaken for a request to attach
+	 * the LUN.
+	 */
 	for (size_t i = 0; i < count; i++)
 		if (!kernel_unit_leaves(plane, session_id, luns[i]))
 			luns[left++] = luns[i];

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A target said that its LUNs may lead to other units: the manager asks them who they are. I/O goes
- * on meanwhile. The kernel sends a command that met a unit attention again at once, and tells us
- * later; and to fail and reinstate each path of each map, whenever a volume is added somewhere, would
- * cost a healthy host more than the milliseconds until the answer are worth.
+ * Makes the manager revalidate the WWIDs when a target reports that its LUN numbers may refer to
+ * different logical units.
+ *
+ * I/O continues in the meantime. The kernel retries a command immediately after a unit attention
+ * and notifies pathd only later. Pausing I/O would also mean failing and reinstating every path of
+ * every map whenever a volume is added. That would cost a healthy host more than the few
+ * milliseconds of protection are worth.
  */
 #include "kernel.h"
 
@@ -11,7 +14,10 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-/* Our limit: each unit that is asked says the same again, and the kernel tells us of each, later. */
+/*
+ * Our limit on how often a target is revalidated. Each LUN that is queried reports the same unit
+ * attention again, and the kernel forwards each of them with a delay.
+ */
 #define CALM_MS 2000
 
 static bool share_doubts(const struct kernel_session *a, const struct kernel_session *b)
@@ -38,7 +44,10 @@ static void begin(struct plane *plane, struct kernel_session *heard)
 	plane->events->session_doubted(plane->owner, heard->session_id, ++plane->doubts);
 }
 
-/* What a unit says while it is brought up is older than its use; LUN 0 is asked for news. */
+/*
+ * Ignore unit attentions from a LUN that is still being initialized, because they predate its use.
+ * LUN 0 is an exception, because it is polled for LUN changes.
+ */
 static bool is_news(struct plane *plane, const struct kernel_session *session, uint64_t lun)
 {
 	const struct kernel_path *path = NULL;

@@ -20,16 +20,21 @@
 #include "base/cleanup.h"
 #include "manager/timer.h"
 
-#define HOLD_UNMAPPED_S 120 /* the kernel's own default: somebody may use its disks as they are */
-#define HOLD_MAPPED_S 6     /* our limit: what a loss costs while no daemon is there; doctor knows it */
+#define HOLD_UNMAPPED_S 120 /* the kernel's default, for disks that may be used directly */
 /*
- * Our limits while a daemon is there: the first time, doubled each time, and at most. Should it end, I/O
- * waits hardly longer than it has waited already; and the kernel's five attempts last for 4 minutes.
+ * Our limit: the I/O stall after a failure while the daemon is not running. `pathctl doctor` also
+ * knows this value.
+ */
+#define HOLD_MAPPED_S 6
+/*
+ * Our limits for the extensions: the first one, which doubles each time, and the longest. If the
+ * daemon exits, I/O waits little longer than it already has. The kernel's five retries last for 4
+ * minutes in total.
  */
 #define HOLD_MORE_S 16
 #define HOLD_MORE_MAX_S 128
-#define HOLD_SPARE_MS 1500U /* before the kernel's time is over: a busy daemon must be in time */
-#define NARROW_MS 1000      /* our limit: so long a barrier may take beside other I/O */
+#define HOLD_SPARE_MS 1500U /* extend this early, so that a busy daemon is still in time */
+#define NARROW_MS 1000      /* our limit: throttle a LUN if its barrier takes longer */
 
 static uint64_t now_ms(const struct plane *plane)
 {
@@ -75,8 +80,9 @@ static void start_plain_wait(struct plane *plane, struct kernel_session *session
 }
 
 /*
- * For a map its hold begins with a table of the kernel: until then somebody may use the disks as they
- * are. It ends when nobody wants them in a map: a path may be out of the tables for a while.
+ * The short hold time starts only when a loaded table uses the session, because the disks may be
+ * used directly until then. It ends only when no published map lists them, because a path may be
+ * missing from the tables for a while.
  */
 void kernel_session_follow_maps(struct plane *plane, struct kernel_session *session, bool listed)
 {
@@ -99,9 +105,12 @@ void kernel_session_follow_maps(struct plane *plane, struct kernel_session *sess
 		start_plain_wait(plane, session);
 }
 
-/* ---- what was lost ---- */
+/* ---- LUNs with unacknowledged writes ---- */
 
-/* Below a map its writes tell; a disk that is used as it is may always have some. */
+/*
+ * For a disk in a map, the map's writes in flight decide. A disk that is used directly may always
+ * have unacknowledged writes.
+ */
 static bool may_have_lost(struct plane *plane, const struct kernel_session *session, uint64_t lun,
 			  bool adopted)
 {
@@ -127,9 +136,9 @@ static void note_lost(struct plane *plane, struct kernel_session *session, bool 
 	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
 
 	session->lost_count = 0;
-	if (session->ending) /* after a logout for good: its disks are gone, and had nothing left to do */
+	if (session->ending) /* after a final logout, the disks are gone and had no I/O left */
 		return;
-	if (!luns) { /* then each of them may */
+	if (!luns) { /* out of memory: assume that all LUNs are affected */
 		session->lost_count = disks_luns(plane->disks, &session->port, session->lost, PLANE_LOST_MAX);
 		return;
 	}
@@ -143,20 +152,24 @@ static void note_lost(struct plane *plane, struct kernel_session *session, bool 
 	}
 }
 
-/* ---- barriers that take long ---- */
+/* ---- slow barriers ---- */
 
 /*
- * tgt lets newer commands pass a barrier, which has its turn only when the unit has nothing to do.
- * Where each session carries one command to it at a time there soon is such a moment. Nothing needs
- * to stop for that. The kernel would leave it so: this daemon gives it back when it ends, and the next
- * one when this was killed.
+ * Throttles a LUN to queue depth 1 on all sessions of the target, or restores its depth.
+ *
+ * tgt lets newer commands overtake a barrier, and runs the barrier only when the LUN is idle. With
+ * one command at a time per session, the LUN is soon idle for a moment, without stopping I/O. The
+ * kernel never resets the depth, so this daemon restores it on exit, and the next daemon does so
+ * after a crash.
  */
 static void set_depth(struct plane *plane, const struct kernel_session *lost, uint64_t lun,
 		      bool narrow)
 {
 	struct kernel_session *session;
 
-	/* Not by the map: after a start it may not know the lost path yet. */
+	/*
+	 * Select by target, not by map: after a restart, the map may not know the failed path yet.
+	 */
 	list_for_each(session, &plane->session_list, node) {
 		if (session->target != lost->target || session->target == 0 ||
 		    session->state != KERNEL_SESSION_UP || session->depth == 0)
@@ -184,7 +197,7 @@ static void add_barrier(struct plane *plane, struct kernel_session *session, uin
 	timer_set_earlier(plane->hold, barrier->late_ms);
 }
 
-/* Another session may have one at the same unit, and narrows it again. */
+/* If another session has a barrier on the same LUN, its timer throttles the LUN again. */
 static void end_barrier(struct plane *plane, struct kernel_session *session, size_t index)
 {
 	const struct kernel_barrier barrier = session->barriers[index];
@@ -209,7 +222,10 @@ void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 		end_barrier(plane, session, i);
 }
 
-/* Again and again: others may have come up meanwhile. Returns when to look next. */
+/*
+ * Throttles the LUNs whose barriers are overdue. This is repeated, because other sessions may have
+ * come up in the meantime. Returns the time of the next check.
+ */
 static uint64_t narrow_late(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
 	uint64_t next_ms = UINT64_MAX;
@@ -233,7 +249,7 @@ void kernel_barriers_end(struct plane *plane, struct kernel_session *session)
 		end_barrier(plane, session, session->barrier_count - 1);
 }
 
-/* ---- how long it is held ---- */
+/* ---- hold time ---- */
 
 void kernel_hold_failed(struct plane *plane, const struct kernel_session *session,
 			const struct fault *fault)
@@ -242,7 +258,10 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
 		plane->events->session_unheld(plane->owner, session->session_id, fault);
 }
 
-/* Who uses its disks as they are has said how long: only a map, which it may get yet, has more. */
+/*
+ * Extends the hold only for a mapped session. Disks that are used directly keep their own timeout,
+ * but the session is checked again because it may still get a map.
+ */
 static void hold_more(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
 	const uint32_t more_s = session->mapped ? session->hold_more_s : HOLD_MAPPED_S;
@@ -343,20 +362,23 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 	timer_set_earlier(plane->hold, session->held_until_ms - HOLD_SPARE_MS);
 }
 
-/* Disks that are used as they are have nobody else to send it: it waits for the next login. */
+/*
+ * The I/O of disks that are used directly has no other path, so it stays held until the next login.
+ */
 void kernel_hold_end(struct plane *plane, struct kernel_session *session)
 {
 	kernel_barriers_end(plane, session);
 	if (session->holds && session->mapped && session->plain.wait_until_ms == 0)
 		release_io(plane, session);
+	/* table loads may have waited for this */
 	if (session->lost_count > 0)
-		kernel_maps_touch_session(plane, session->session_id); /* tables may wait for it */
+		kernel_maps_touch_session(plane, session->session_id);
 	session->holds = false;
 	session->lost_count = 0;
 	kernel_leave_soon(plane);
 }
 
-/* ---- what the manager asks for ---- */
+/* ---- plane_ops ---- */
 
 size_t kernel_session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
@@ -369,7 +391,10 @@ size_t kernel_session_lost(struct plane *plane, uint32_t session_id, uint64_t *l
 	return count;
 }
 
-/* The kernel holds the I/O of all units together; a barrier is one unit's. */
+/*
+ * The kernel holds the I/O of all LUNs together, so a drain of one LUN only ends that LUN's
+ * barrier.
+ */
 void kernel_session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun)
 {

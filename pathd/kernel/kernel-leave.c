@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The end of sessions and units: only after the maps have let go of their devices, so that what is
- * in flight ends well and no table names a device that is gone. Bounded by a time limit.
+ * Tears down sessions and LUNs, but only after the maps have stopped using their devices. This lets
+ * I/O in flight complete, and ensures that no table refers to a deleted device. The wait has a time
+ * limit.
  */
 #include "kernel.h"
 
@@ -10,21 +11,21 @@
 #include <time.h>
 
 #define LOOK_US 2000
-#define UNIT_PATIENCE_MS 5000 /* our limit for a table without the unit */
+#define UNIT_PATIENCE_MS 5000 /* our limit: wait for a table without the LUN */
 
 enum departure_kind {
 	DEPARTURE_LOGOUT,
-	DEPARTURE_SESSION, /* that is not attached */
+	DEPARTURE_SESSION, /* destroy a session that is not attached */
 	DEPARTURE_UNIT,
 };
 
 struct departure {
-	struct list node; /* in plane->departures */
+	struct list node; /* in plane->teardowns */
 	enum departure_kind kind;
 	uint32_t session_id;
-	uint64_t lun;         /* UNIT */
+	uint64_t lun;         /* TEARDOWN_LUN only */
 	uint64_t deadline_us; /* monotonic */
-	struct plane_command *first_waiting; /* for what comes after the UNIT */
+	struct plane_command *first_waiting; /* commands to send once the LUN is deleted */
 	struct plane_command **last_waiting;
 };
 
@@ -62,7 +63,7 @@ static bool in_use(struct plane *plane, const struct departure *departure)
 
 	if (!session || !session->has_port)
 		return false;
-	/* One that comes back keeps its devices in the tables. */
+	/* A session that will log in again keeps its devices in the tables. */
 	if (departure->kind == DEPARTURE_LOGOUT && !session->unwanted)
 		return false;
 	return departure->kind == DEPARTURE_UNIT ? unit_in_use(plane, session, departure->lun)
@@ -144,7 +145,10 @@ bool kernel_leave_wait(struct plane *plane, struct plane_command *command)
 	return false;
 }
 
-/* With the session would go what the kernel holds of it: that has a time limit of its own. */
+/*
+ * Destroying the session would also drop the I/O that the kernel holds. Wait for the hold, which
+ * has a separate time limit.
+ */
 static bool holds_io(struct plane *plane, const struct departure *departure)
 {
 	const struct kernel_session *session = kernel_session_find(plane, departure->session_id);
@@ -173,7 +177,7 @@ void kernel_leave_soon(struct plane *plane)
 	sd_event_source_set_enabled(plane->leave, SD_EVENT_ONESHOT);
 }
 
-/* What waits for held I/O is looked at when that was let go. */
+/* Teardowns that wait for held I/O are not polled. They are checked when the I/O is released. */
 static void look_again(struct plane *plane)
 {
 	struct departure *departure;
@@ -206,7 +210,10 @@ int kernel_leave_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* Looked at in the next turn at the earliest: nobody is called from inside a call. */
+/*
+ * The teardown runs in the next iteration at the earliest, so that no callback is made from within
+ * a call.
+ */
 static void add(struct plane *plane, enum departure_kind kind, uint32_t session_id, uint64_t lun,
 		uint32_t patience_ms)
 {
@@ -256,7 +263,7 @@ static void make_no_disk(struct plane_command *waiting, uint64_t lun)
 			waiting->no_new_disk = true;
 }
 
-/* What was asked of the unit before, and still waits, would bring its disk back. */
+/* Commands to the LUN that are still queued must not recreate its disk. */
 void kernel_unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
@@ -309,7 +316,9 @@ void kernel_leave_now(struct plane *plane, uint32_t session_id)
 		list_remove(&departure->node);
 		free(departure);
 	}
-	/* Nobody asks again for the end that the logout would have brought. */
+	/*
+	 * The logout would have destroyed the session, and the manager does not request that again.
+	 */
 	if (session->unwanted && !session->ending)
 		add(plane, DEPARTURE_SESSION, session_id, 0, UNIT_PATIENCE_MS);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Maps of the kernel plane by their number, and by the units and ports of their paths: thousands of
- * disks may tell something at once.
+ * Looks up the kernel data plane's maps by ID, and by the LUNs and ports of their paths. Hash
+ * tables are used because thousands of disks may report events at the same time.
  */
 #include "kernel.h"
 
@@ -87,7 +87,7 @@ void kernel_maps_touch_unit(struct plane *plane, uint32_t session_id, uint64_t l
 		kernel_map_touch(plane, path->map);
 }
 
-/** Valid while kernel_maps_use_port() runs. */
+/** Callback context for kernel_maps_use_port(). */
 struct port_search {
 	const struct disks *disks;
 	const struct disk_port *port;
@@ -102,7 +102,9 @@ static bool is_behind(void *owner, dev_t device)
 	       memcmp(&disk.port, search->port, sizeof(disk.port)) == 0;
 }
 
-/* What is only published does not count: somebody may use that disk as it is. */
+/*
+ * Considers only loaded tables. A disk in a map that is only published may still be used directly.
+ */
 bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port)
 {
 	struct port_search search = { plane->disks, port };

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Maps of the kernel plane: which paths failed, as we know it or as device-mapper tells. */
+/*
+ * Fails the paths of failed sessions and disks, and forwards device-mapper events to the manager.
+ */
 #include "kernel.h"
 
 #include <errno.h>
@@ -10,7 +12,10 @@
 
 /* ---- failures ---- */
 
-/* The devices of these paths that carry I/O now; they do so no more. */
+/*
+ * Marks the map's usable paths on this session as unusable and stores their devices in @devices.
+ * Returns their number.
+ */
 static size_t collect(struct kernel_map *map, uint32_t session_id, dev_t *devices)
 {
 	size_t count = 0;
@@ -36,7 +41,7 @@ void kernel_maps_fail_session(struct plane *plane, uint32_t session_id)
 		room += map->path_count;
 	devices = calloc(room + 1, sizeof(*devices));
 	if (!devices) {
-		/* Then by way of the tables. */
+		/* Fall back to failing the paths with a table update. */
 		kernel_maps_touch_session(plane, session_id);
 		return;
 	}
@@ -75,9 +80,9 @@ void kernel_maps_tell_failed(struct plane *plane, uint32_t session_id, uint64_t 
 	tell_failed(plane, path->map->map_id, path);
 }
 
-/* ---- what device-mapper tells ---- */
+/* ---- device-mapper events ---- */
 
-/* An echo of what was failed here already says nothing new. */
+/* Ignores the event if pathd has already failed the path itself. */
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
 	struct plane *plane = owner;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Maps of the kernel plane: what was published, brought to device-mapper as devices come and go. */
+/*
+ * Keeps a copy of each published map, and updates its device-mapper table as devices are added and
+ * removed.
+ */
 #include "kernel.h"
 
 #include <errno.h>
@@ -11,7 +14,7 @@
 
 #define SECTOR_BYTES 512
 
-/* ---- the copy ---- */
+/* ---- the copy of the published map ---- */
 
 void kernel_map_free(struct plane *plane, struct kernel_map *map)
 {
@@ -52,7 +55,7 @@ static struct kernel_map *new_map(struct plane *plane, uint32_t map_id)
 	return map;
 }
 
-/* The new paths, with what is known of those that were there before. */
+/* Returns a new path array for @config, keeping the state of the paths that already existed. */
 static struct kernel_path *merge_paths(const struct kernel_map *map,
 				       const struct plane_map_config *config)
 {
@@ -69,7 +72,10 @@ static struct kernel_path *merge_paths(const struct kernel_map *map,
 	return paths;
 }
 
-/* Of a path whose port is not claimed whole, as it may have the root disk; else NULL. */
+/*
+ * Returns the path's session if its port is not claimed as a whole, for example because it may have
+ * the root disk. Otherwise returns NULL.
+ */
 static const struct kernel_session *shared_port(struct plane *plane, const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
@@ -85,8 +91,8 @@ static void end_claim(struct plane *plane, struct kernel_path *path)
 }
 
 /*
- * Single units of such a port are claimed when the kernel has them in a map. It refuses those that
- * somebody uses as they are, and it alone knows them all.
+ * On an unclaimed port, a LUN is claimed only once a loaded table uses it. The kernel rejects disks
+ * that are used directly, and only the kernel knows all such users.
  */
 static void claim(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
 {
@@ -108,7 +114,7 @@ static void unclaim(struct plane *plane, struct kernel_path *path)
 	end_claim(plane, path);
 }
 
-/* It never came to be. */
+/* Frees a map that was never created in the kernel. */
 static void discard(struct plane *plane, struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++)
@@ -142,7 +148,10 @@ static int take_config(struct plane *plane, struct kernel_map *map,
 	map->policy = config->policy;
 	map->no_path = config->no_path;
 	map->no_path_timeout_ms = config->no_path_timeout_ms;
-	/* ->checks: dm-multipath gives a conflict up at once, and cannot hold it. */
+	/*
+	 * ->checks is ignored: dm-multipath fails I/O immediately on a reservation conflict, and
+	 * cannot hold it.
+	 */
 	map->protected = config->protected;
 	map->blocked = config->blocked;
 	map->shared = config->shared;
@@ -150,7 +159,7 @@ static int take_config(struct plane *plane, struct kernel_map *map,
 	return 0;
 }
 
-/* ---- to the kernel ---- */
+/* ---- updating device-mapper ---- */
 
 static uint64_t wanted_sectors(const struct kernel_map *map)
 {
@@ -174,7 +183,10 @@ static void look_up(struct plane *plane, const struct kernel_map *map, struct ke
 	path->device = disk.device;
 	path->sequence = disk.sequence;
 	path->size_sectors = disk.size_sectors;
-	/* A unit may move long after it has agreed to: scsi_dh_alua, too, reads its state with a rescan. */
+	/*
+	 * A LUN may complete an ALUA transition long after accepting it. The rescan also makes
+	 * scsi_dh_alua read the new state.
+	 */
 	rescan = kernel_path_has_switched(path);
 	rescan |= kernel_path_became_writable(path, map->unit.read_only);
 	rescan |= kernel_path_ask_size(path, wanted_sectors(map), session->nexus);
@@ -208,7 +220,10 @@ static void follow_sessions(struct plane *plane, const struct kernel_map *map)
 	}
 }
 
-/* A map of before may have it still. The mark of the session may be that of the last daemon. */
+/*
+ * Keeps the claim if a pre-existing map still uses the disk. The exemption is set even if this
+ * daemon has not claimed the port, because the previous daemon may have done so.
+ */
 void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
@@ -221,7 +236,10 @@ void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 	disks_except_unit(plane->disks, &session->port, lun, true);
 }
 
-/* Not before the kernel has it in the map: what is mounted would be unmounted. */
+/*
+ * Removes the exemption only once the loaded table uses the disk. Claiming a mounted disk would get
+ * it unmounted.
+ */
 static void end_release(struct plane *plane, const struct kernel_map *map, const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
@@ -242,7 +260,10 @@ void kernel_map_loaded(struct plane *plane, struct kernel_map *map)
 	follow_sessions(plane, map);
 }
 
-/* A disk that the kernel did not take may have the mark of one that had its address before. */
+/*
+ * A disk that the kernel rejected may have a stale claim marker from an earlier disk at the same
+ * address.
+ */
 void kernel_map_refused(struct plane *plane, const struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
@@ -298,7 +319,10 @@ static int give_table(struct plane *plane, struct kernel_map *map, struct fault 
 		look_up(plane, map, &map->paths[i]);
 	kernel_table_make(map->paths, map->path_count, wanted_sectors(map), map->size_sectors,
 			  &table);
-	/* Not made before a device is there; kept when the last one went. */
+	/*
+	 * Do not create the map before it has a device, but keep it when the last device is
+	 * removed.
+	 */
 	if (table.size_sectors == 0 || (map->size_sectors == 0 && table.path_count == 0))
 		return 0;
 	config.size_sectors = table.size_sectors;
@@ -318,7 +342,7 @@ static int give(struct plane *plane, struct kernel_map *map, struct fault *fault
 {
 	const int result = give_table(plane, map, fault);
 
-	/* A map that was there before may have its disks already. */
+	/* A pre-existing map may already use these disks. */
 	for (size_t i = 0; i < map->path_count; i++)
 		claim(plane, map, &map->paths[i]);
 	kernel_others_claim(plane, map);
@@ -336,7 +360,7 @@ static struct kernel_map *first_unmade(struct plane *plane)
 	return NULL;
 }
 
-/* Maps that ended before the kernel had them. */
+/* Completes the removal of maps that were never created in the kernel. */
 static void tell_unmade(struct plane *plane)
 {
 	struct kernel_map *map;
@@ -367,7 +391,7 @@ void kernel_maps_publish_dirty(struct plane *plane)
 	tell_unmade(plane);
 }
 
-/* ---- what the manager asks for ---- */
+/* ---- plane_ops ---- */
 
 static int check_config(const struct plane_map_config *config, struct fault *fault)
 {
@@ -436,7 +460,7 @@ void kernel_map_give_up(struct plane *plane, const char *identity)
 	dm_maps_give_up(plane->kernel_maps, identity);
 }
 
-/** Valid while kernel_map_found() runs. */
+/** Callback context for kernel_map_found(). */
 struct name_search {
 	const char *identity;
 	char *name; /* PLANE_NAME_MAX */
@@ -542,7 +566,7 @@ void kernel_map_device(struct plane *plane, uint32_t map_id, char name[32])
 	dm_maps_device(plane->kernel_maps, map_id, name);
 }
 
-/* A unit answers our commands before the kernel has made its disk, and read the size. */
+/* A LUN responds to pathd's commands before the kernel has created its disk and read the size. */
 static bool awaits_disk(const struct kernel_path *path)
 {
 	return path->path.usable && path->admitted && (path->device == 0 || path->size_sectors == 0);

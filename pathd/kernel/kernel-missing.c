@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Can this machine do the kernel plane? A kernel without SCSI answers EPROTONOSUPPORT to a socket of
- * NETLINK_ISCSI; the socket loads the transport where there are modules. In another network
- * namespace than the first the socket opens, but nobody listens. Of modules it does not matter why one
- * was not loaded: what counts is what can be done afterwards.
+ * Checks whether this host can run the kernel data plane.
+ *
+ * Opening a NETLINK_ISCSI socket loads the transport module, or fails with EPROTONOSUPPORT on a
+ * kernel without SCSI support. Outside the initial network namespace the socket opens, but the
+ * kernel does not listen on it. Errors from loading modules are ignored: only whether the feature
+ * works afterwards matters.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,7 +32,7 @@ static const char *transport_missing(void)
 {
 	cleanup(closep) int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ISCSI);
 	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
-	/* Too short to be a command: dropped where there is somebody who reads it. */
+	/* Too short to be a command, so the transport discards it if it is listening. */
 	struct nlmsghdr nothing = { .nlmsg_len = sizeof(nothing) };
 
 	if (fd < 0 && errno == EPROTONOSUPPORT)
@@ -67,8 +69,8 @@ static bool has_target(const struct dm_ioctl *list, const char *name)
 }
 
 /*
- * The path selectors that a table may name. The kernel would start modprobe for one that is not
- * there, perhaps from a disk that waits for just this table.
+ * Loads the path selectors that a table may use. The kernel would otherwise run modprobe during the
+ * table load, possibly from a disk that is waiting for that very table.
  */
 static void load_selectors(void)
 {
@@ -109,7 +111,7 @@ const char *plane_kernel_missing(void)
 {
 	const char *missing;
 
-	/* Modules are loaded for those who may use them. */
+	/* Do not try to load modules for a user who could not use them. */
 	if (geteuid() != 0)
 		return "the kernel takes its commands from root only";
 	missing = transport_missing();

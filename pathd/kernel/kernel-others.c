@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Disks that show the unit of a map, too, and are no paths of it: others made them, and may use them. */
+/*
+ * Finds and claims foreign disks: disks of a map's LUN that are not paths of the map. Other
+ * programs have created them and may be using them.
+ */
 #include "kernel.h"
 
 #include "dm/holder.h"
@@ -41,7 +44,7 @@ size_t kernel_others_find(struct plane *plane, struct kernel_map *map,
 	return map->shared ? 0 : find_others(plane, map, others);
 }
 
-/* Its paths may be gone by now. */
+/* Finds the foreign disks even if the map no longer has any paths. */
 static size_t find_marked(struct plane *plane, struct kernel_map *map,
 			  dev_t others[KERNEL_OTHERS_MAX])
 {
@@ -64,8 +67,9 @@ static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)
 }
 
 /*
- * Its mark, where the unit has none that says it of all its disks; then udev's rules see it again. A
- * disk of ours that is no path yet, as after each start of the daemon, has the mark of its port.
+ * Claims or releases the foreign disks. If the LUN has no WWID marker, each disk gets a separate
+ * marker. Otherwise udev only has to apply its rules again. A disk of a pathd session that is not a
+ * path yet, as after every restart, is already covered by its port's claim.
  */
 static void claim_others(struct plane *plane, struct kernel_map *map, bool claimed)
 {
@@ -78,7 +82,7 @@ static void claim_others(struct plane *plane, struct kernel_map *map, bool claim
 
 		if (known && is_claimed_whole(plane, &disk.port))
 			continue;
-		/* One that came beside the map has a mark of its own, too. */
+		/* A disk that was added while the map existed also has a separate marker. */
 		if (known && (!claimed || !map->mark[0]))
 			disks_claim_unit(plane->disks, &disk.port, disk.lun, claimed);
 		if (map->mark[0])
@@ -148,7 +152,10 @@ static bool is_used(void *owner, dev_t device)
 	return holder_find(device, who, sizeof(who));
 }
 
-/* A disk that is in use gets no map; with a mark its other partitions would be nobody's. */
+/*
+ * A disk that is in use does not get a map. Do not claim it, because its other partitions would
+ * become unusable.
+ */
 void kernel_unit_expect(struct plane *plane, const char *identity, bool expected)
 {
 	dev_t disks[KERNEL_OTHERS_MAX];

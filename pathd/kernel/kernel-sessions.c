@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions of the kernel plane: which host each has, when its queue runs, and its end. */
+/*
+ * Tracks the sessions of the kernel data plane: their SCSI hosts, their state changes and their
+ * logins.
+ */
 #include "kernel.h"
 
 #include <assert.h>
@@ -10,7 +13,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-/* ---- the table ---- */
+/* ---- session table ---- */
 
 struct kernel_session *kernel_session_find(struct plane *plane, uint32_t session_id)
 {
@@ -85,7 +88,10 @@ static bool is_held(struct plane *plane, const struct disk_port *port)
 	return false;
 }
 
-/* An iSCSI port is ours whole; but a disk that is mounted would be unmounted when it is claimed. */
+/*
+ * An iSCSI port is claimed as a whole, unless one of its disks is used directly. Claiming a mounted
+ * disk would get it unmounted.
+ */
 void kernel_session_set_port(struct plane *plane, struct kernel_session *session,
 			     const struct disk_port *port)
 {
@@ -105,7 +111,7 @@ static uint32_t whole_seconds(uint64_t ms)
 	return (uint32_t)((ms + 999) / 1000);
 }
 
-/* An abort, then a reset of the unit where that is allowed. */
+/* Error handling gets time for an abort and, if allowed, for a LUN reset. */
 void kernel_session_keep_limits(struct kernel_session *session,
 				const struct plane_session_timers *timers, bool lun_reset)
 {
@@ -220,7 +226,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.not_held = on_not_held,
 };
 
-/* ---- what the manager asks for ---- */
+/* ---- plane_ops ---- */
 
 int kernel_session_attach(struct plane *plane, const struct plane_session_config *config,
 			  const struct iscsi_negotiated *negotiated, int fd, struct fault *fault)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What of a published table device-mapper can have now. */
+/* Selects the paths and the size for a map's device-mapper table. */
 #include "kernel-table.h"
 
 static bool may_carry(const struct kernel_path *path)
@@ -12,7 +12,9 @@ static bool all_agree(const struct kernel_path *paths, size_t count, uint64_t se
 	size_t usable = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		/* A standby port may refuse READ CAPACITY. Its disk has no place in the table. */
+		/*
+		 * A standby port may reject READ CAPACITY. Its disk is not included in the table.
+		 */
 		if (!may_carry(&paths[i]) || paths[i].size_sectors == 0)
 			continue;
 		usable++;
@@ -30,7 +32,7 @@ static uint64_t choose_size(const struct kernel_path *paths, size_t count, uint6
 	return wanted != 0 && all_agree(paths, count, wanted) ? wanted : present;
 }
 
-/* A device that has shrunk already keeps its place until the map follows. */
+/* A device that has already shrunk stays in the table until the map shrinks too. */
 static bool has_place(const struct kernel_path *path, uint64_t size, bool changing)
 {
 	return path->device != 0 && !path->path.mismatched &&
@@ -38,8 +40,9 @@ static bool has_place(const struct kernel_path *path, uint64_t size, bool changi
 }
 
 /*
- * Whoever loads a table starts all its paths, and fails those that may not carry I/O afterwards. Where
- * keys count, I/O that meets such a path meanwhile fails: so none comes in with a load.
+ * Returns whether a new usable path requires a table load. A load activates all paths, and the
+ * unusable ones are failed only afterwards. With reservations, I/O that is sent on such a path in
+ * between fails, so is_excluded() omits these paths from a load.
  */
 static bool comes_in(const struct kernel_path *paths, size_t count, uint64_t size)
 {
@@ -88,7 +91,10 @@ bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uin
 {
 	if (path->device == 0 || !path->reachable || path->size_sectors == wanted_sectors)
 		return false;
-	/* A port that stood by need not have told it. */
+	/*
+	 * Rescan after each new admission too, because a standby port may not have reported the
+	 * size.
+	 */
 	if (path->asked_nexus == nexus && path->asked_sectors == wanted_sectors &&
 	    path->asked_admission == path->path.admission)
 		return false;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * From what the manager published to what device-mapper can have: paths without a device are left
- * out, paths whose nexus is not the present one carry nothing, and a size changes when all agree.
- * Pure.
+ * Computes the device-mapper table from the map that the manager has published. Paths without a
+ * device are omitted, paths that were verified on an earlier nexus are unusable, and the size
+ * changes only when all usable paths agree. These functions make no system calls.
  */
 #pragma once
 
@@ -19,52 +19,55 @@
 
 struct kernel_map;
 
-/** A path as published, what is known of its device now, and what the kernel was given. */
+/** A published path, the current state of its device, and its state in the last table. */
 struct kernel_path {
-	struct hash_node by_unit; /* in plane->paths_by_unit */
+	struct hash_node by_unit; /* in plane->paths_by_session_lun */
 	struct kernel_map *map;
 	struct plane_path path;
-	/* known now */
-	bool admitted;         /* ->path.nexus is the session's present one, which is up; not blocked */
+	/* current state */
+	bool admitted;         /* the session is up on ->path.nexus, and the map is not blocked */
 	bool reachable;        /* the session is up */
-	bool away;             /* it has no connection, and none is being made */
+	bool away;             /* the session has no connection and is not logging in */
 	bool guarded;          /* its map is protected by a reservation */
 	dev_t device;          /* 0: none */
-	uint64_t sequence;     /* of the device */
+	uint64_t sequence;     /* diskseq of the device */
 	uint64_t size_sectors; /* of the device */
-	/* given */
+	/* state in the last table */
 	bool listed;
 	bool usable;
-	/* of a port whose other disks are not ours: the unit that was claimed for this path */
+	/* the disk that was claimed individually, if its port is not claimed as a whole */
 	dev_t claimed; /* 0: none */
 	struct disk_port claimed_port;
-	/* asked */
-	uint64_t asked_sectors; /* the size was read again, hoping for this one; */
-	uint32_t asked_nexus;   /* on that nexus; 0: not asked */
+	/* rescan state */
+	uint64_t asked_sectors; /* the expected size at the last size rescan */
+	uint32_t asked_nexus;   /* the nexus at that time; 0: no rescan yet */
 	uint32_t asked_admission;
 	bool maybe_read_only;      /* the sd driver may have cached that it is write-protected */
-	bool switching;            /* its port group was asked to become active, */
-	uint32_t switch_admission; /* when it had this one */
+	bool switching;            /* a switch to its port group was requested */
+	uint32_t switch_admission; /* ->path.admission at that time */
 };
 
 struct kernel_table {
-	uint64_t size_sectors; /* 0: nothing can be made yet */
+	uint64_t size_sectors; /* 0: no table can be created yet */
 	size_t path_count;
 	struct dm_maps_path paths[POLICY_PATHS_MAX];
 };
 
 /**
- * kernel_table_make - the table for now; ->listed and ->usable of @paths are set to what it says.
- * @wanted_sectors: as published
- * @present_sectors: of the table before; 0: there is none
+ * kernel_table_make - compute the current table, and set ->listed and ->usable in @paths to match.
+ * @wanted_sectors: the published size
+ * @present_sectors: the size of the previous table; 0: there is none
  *
- * A new size counts when all usable paths have it; until then the old one stays, and so do the
- * paths that had a place.
+ * A new size takes effect once all usable paths report it. Until then the table keeps the old size
+ * and the paths that it already lists.
  */
 void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
 		       uint64_t present_sectors, struct kernel_table *out);
 
-/** Must the kernel read the device's size again? Says so once for each size, nexus and admission. */
+/**
+ * Returns true if the kernel must read the device's size again, but only once for each combination
+ * of size, nexus and admission number.
+ */
 bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus);
 
 /**
@@ -73,5 +76,5 @@ bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uin
  */
 bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only);
 
-/** Was its port group asked to become active, and has done so? Says so once. */
+/** Returns true once when the path's port group has become active after a request to do so. */
 bool kernel_path_has_switched(struct kernel_path *path);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who uses the disks of a session otherwise than through our maps, and would lose them with it. */
+/*
+ * Checks whether a session's disks are used other than through pathd's maps. Such users would lose
+ * the disks on logout.
+ */
 #include "kernel.h"
 
 #include <errno.h>
@@ -43,7 +46,7 @@ int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 	if (!luns)
 		return fault_set(fault, -EAGAIN, "no memory to look who uses the disks");
 	disks_luns(plane->disks, &session->port, luns, count);
-	/* On after one that is not known: all are asked at once. */
+	/* Continue after -EAGAIN, so that the checks of all disks run concurrently. */
 	for (size_t i = 0; i < count && result != -EBUSY; i++)
 		result = check_disk(plane, session, luns[i], since_ms, fault) ?: result;
 	return result;

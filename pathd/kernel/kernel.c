@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The kernel plane: opening, closing, the turn of the loop, and its table. */
+/* The kernel data plane: opening, closing, deferred work and its plane_ops table. */
 #include "kernel.h"
 
 #include <errno.h>
@@ -85,7 +85,7 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 	return 0;
 }
 
-/* Two daemons on one map undo each other's work. */
+/* Two daemons that manage the same map would undo each other's changes. */
 static int look_for_others(struct plane *plane, const struct plane_config *config,
 			   struct fault *fault)
 {

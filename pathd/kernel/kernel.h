@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The kernel plane inside: which host a session has, which devices a map's paths are, and what
- * waits for what. Sessions, disks and maps do not know each other; what one tells, the files here
- * bring to the others. All of it belongs to the loop thread.
+ * Internals of the kernel data plane: the SCSI host of each session, the device of each path, and
+ * the operations that wait for each other. The netlink/, scsi/ and dm/ modules do not know each
+ * other, and the kernel-*.c files pass events between them. All of this runs in the main event
+ * loop.
  */
 #pragma once
 
@@ -21,20 +22,21 @@
 
 struct dsm_rule;
 
-#define KERNEL_BARRIERS_MAX 32 /* so many are out at the same time: see sessions/barrier.c */
-#define KERNEL_HOLD_MAX_MS 230000 /* then lost I/O had all attempts of the kernel: see kernel-hold.c */
-#define KERNEL_OTHERS_MAX 64 /* our limit: disks of a unit that are no paths of its map */
+#define KERNEL_BARRIERS_MAX 32 /* maximum of concurrent barriers; see sessions/barrier.c */
+/* by then, held I/O has used up the kernel's retries; see kernel-hold.c */
+#define KERNEL_HOLD_MAX_MS 230000
+#define KERNEL_OTHERS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */
 
-/** A barrier at a unit that lost writes. */
+/** An outstanding barrier (ORDERED read) on a LUN that has unacknowledged writes. */
 struct kernel_barrier {
 	uint64_t lun;
-	uint64_t late_ms; /* by then it has waited too long beside other I/O */
-	bool narrows;     /* so the unit gets one command at a time over each path */
+	uint64_t late_ms; /* when to throttle the LUN if the barrier is still outstanding */
+	bool narrows;     /* the LUN's queue depth is now 1 on each path */
 };
 
 enum kernel_session_state {
 	KERNEL_SESSION_DOWN,
-	KERNEL_SESSION_COMING, /* handed over; commands wait until the kernel's queue runs */
+	KERNEL_SESSION_COMING, /* attached; commands wait until the kernel's queue runs */
 	KERNEL_SESSION_UP,
 };
 
@@ -47,98 +49,98 @@ struct kernel_plain_disks {
 
 struct kernel_session {
 	struct list node;     /* in plane->session_list */
-	struct list in_crowd; /* in plane->crowd.sessions, or by itself */
+	struct list in_crowd; /* in plane->crowd.sessions, or unlinked */
 	uint32_t session_id;
 	enum plane_found_kind kind;
 	enum kernel_session_state state;
 	uint32_t nexus;  /* of the last attach */
-	uint32_t target; /* those of one target share its doubts; 0: it shares none */
-	uint64_t calm_ms; /* no other doubt of its target before */
-	bool doubt_due;  /* but there is reason for one */
-	bool crowded;   /* many others logged in beside it */
+	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
+	uint64_t calm_ms; /* earliest time of the target's next revalidation */
+	bool doubt_due;  /* a revalidation is needed */
+	bool crowded;   /* it logged in during a login burst */
 	bool has_port;
 	bool claimed;
-	bool logging_in; /* Login PDUs travel through the kernel */
-	bool unwanted; /* ends with its logout */
-	bool ending;   /* the kernel's session is on its way out */
+	bool logging_in; /* login PDUs are passing through the kernel */
+	bool unwanted; /* destroy it after logout */
+	bool ending;   /* the kernel session is being destroyed */
 	struct disk_port port; /* valid with has_port */
 	bool lun_reset;        /* as configured */
-	uint32_t command_s;    /* time limits of its disks: for a command, */
-	uint32_t recover_s;    /* and for what the kernel does about one that went unanswered */
-	bool mapped;           /* the kernel has a table with a disk of it */
-	uint32_t hold_s;       /* as told last; valid with hold_told */
+	uint32_t command_s;    /* command timeout of its disks */
+	uint32_t recover_s;    /* time limit for the kernel's error handling after a timeout */
+	bool mapped;           /* a loaded table uses one of its disks */
+	uint32_t hold_s;       /* last value set; valid with hold_set */
 	bool hold_told;
 	struct kernel_plain_disks plain;
-	bool holds;            /* the kernel keeps I/O that was lost, until old writes are over */
-	uint64_t held_until_ms; /* if it is not told to go on with that, */
-	uint32_t hold_more_s;   /* and for how long */
-	struct kernel_barrier barriers[KERNEL_BARRIERS_MAX]; /* that are out */
+	bool holds;            /* the kernel is holding its I/O until the write drain completes */
+	uint64_t held_until_ms; /* when the hold expires unless it is extended */
+	uint32_t hold_more_s;   /* length of the next extension */
+	struct kernel_barrier barriers[KERNEL_BARRIERS_MAX]; /* outstanding */
 	size_t barrier_count;
-	bool narrow;            /* its disks may get one command at a time, for the barriers of others */
-	uint32_t depth;         /* else so many */
-	size_t lost_count;     /* units that may have lost writes */
-	uint64_t lost[PLANE_LOST_MAX]; /* the first of them */
-	struct plane_command *first_waiting; /* until the queue runs */
+	bool narrow; /* its disks may have queue depth 1, for another session's barrier */
+	uint32_t depth;         /* the normal queue depth */
+	size_t lost_count;     /* LUNs that may have unacknowledged writes */
+	uint64_t lost[PLANE_LOST_MAX]; /* the first PLANE_UNACKED_LUNS_MAX of them */
+	struct plane_command *first_waiting; /* commands that wait for the queue to run */
 	struct plane_command **last_waiting;
 };
 
-/** A map as published last, and what of it the kernel was given. */
+/** A map as last published, and the state of its device-mapper table. */
 struct kernel_map {
 	struct list node;  /* in plane->maps */
-	struct list dirty; /* in plane->dirty_maps; by itself when clean */
+	struct list dirty; /* in plane->dirty_maps; unlinked when clean */
 	struct hash_node by_id;
 	uint32_t map_id;
-	bool removing; /* until maps says how it ended */
-	bool unmade;   /* and the kernel never had it: ends in the next turn */
-	bool refused;  /* the manager was told why the kernel has no such map */
-	bool marked;   /* udev's rules keep others away from all disks of the unit, */
-	char mark[DISK_MARK_SIZE]; /* by its identity; "": by a mark for each disk; */
-	dev_t other; /* one of these, while it has paths; 0: none */
+	bool removing; /* until dm/ reports the result of the removal */
+	bool unmade;   /* removing, and never created: freed in the next iteration */
+	bool refused;  /* a failure to create it has been reported to the manager */
+	bool marked;   /* all disks of the LUN are claimed through udev rules */
+	char mark[DISK_MARK_SIZE]; /* claim marker for its WWID; "": one marker per disk */
+	dev_t other; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 	char *name;
 	char *identity;
 	struct plane_unit unit;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
-	bool protected; /* by a reservation: I/O on a path that is not let in fails */
-	bool blocked; /* by a reservation: no path is used, and nothing is queued */
-	bool shared;  /* others may use the unit by its disks */
-	uint64_t size_sectors; /* of the table given last; 0: none yet */
+	bool protected; /* by a reservation: I/O on a path without a key fails */
+	bool blocked; /* by a reservation: no path is used and no I/O is queued */
+	bool shared;  /* other users may access the LUN's disks directly */
+	uint64_t size_sectors; /* of the last table; 0: none yet */
 	struct kernel_path *paths;
 	size_t path_count;
 };
 
-/** Something of another owner that can be adopted: index + 1 is its key. */
+/** A pre-existing session or port that can be adopted. Its key is its index + 1. */
 struct kernel_found {
 	enum plane_found_kind kind;
-	uint32_t session_key;  /* ISCSI: of netlink_sessions_found() */
+	uint32_t session_key;  /* ISCSI: from netlink_sessions_found() */
 	bool running;          /* ISCSI */
 	struct disk_port port; /* SCSI */
 };
 
-/** New sessions that wait for the last of many; see kernel-crowd.c. */
+/** New sessions that wait for the end of a login burst; see kernel-crowd.c. */
 struct kernel_crowd {
 	struct list sessions;
-	uint64_t end_ms; /* they wait no longer than until then */
+	uint64_t end_ms; /* deadline for that wait */
 	sd_event_source *timer;
 };
 
 struct plane {
 	const struct plane_events *events;
 	void *owner;
-	sd_event_source *soon;  /* refused commands, dirty maps */
-	sd_event_source *leave; /* looks at departures */
-	sd_event_source *hold; /* looks at what is held of lost sessions */
+	sd_event_source *soon;  /* completes rejected commands, updates dirty maps */
+	sd_event_source *leave; /* timer for pending teardowns */
+	sd_event_source *hold; /* timer for the held I/O of failed sessions */
 	sd_event_source *plain_poll; /* checks which disks are in use without a map */
 	struct kernel_crowd crowd;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;
 	struct dm_maps *kernel_maps;
 	bool all_transports;
-	bool skip_foreign; /* sessions of a running iscsid */
-	uint64_t doubts;   /* how often a target gave reason for one */
-	sd_event_source *calm; /* the next that is due */
-	struct kernel_session **sessions; /* PLANE_SESSIONS_MAX of them */
+	bool skip_foreign; /* ignore the sessions of a running iscsid */
+	uint64_t doubts;   /* number of revalidations started */
+	sd_event_source *calm; /* timer for the next delayed revalidation */
+	struct kernel_session **sessions; /* PLANE_SESSIONS_MAX entries */
 	struct list session_list;
 	struct list maps;
 	struct list dirty_maps;
@@ -152,24 +154,24 @@ struct plane {
 };
 
 /* kernel.c */
-/** Run what waits in the next turn of the loop. */
+/** Schedules the deferred work for the next event loop iteration. */
 void kernel_soon(struct plane *plane);
 
 /* kernel-sessions.c */
 struct kernel_session *kernel_session_find(struct plane *plane, uint32_t session_id);
 struct kernel_session *kernel_session_at(struct plane *plane, const struct disk_port *port);
-/** Made if it is not there yet; NULL: no memory. */
+/** Returns the session, creating it if necessary, or NULL if out of memory. */
 struct kernel_session *kernel_session_get(struct plane *plane, uint32_t session_id);
 void kernel_session_free(struct plane *plane, struct kernel_session *session);
 void kernel_session_set_port(struct plane *plane, struct kernel_session *session,
 			     const struct disk_port *port);
 void kernel_session_drop_port(struct plane *plane, struct kernel_session *session);
-/** How long the kernel waits for its disks; told when there is a port. */
+/** Stores the timeouts for the session's disks. They are applied once it has a port. */
 void kernel_session_keep_limits(struct kernel_session *session,
 				const struct plane_session_timers *timers, bool lun_reset);
-/** Its queue runs: commands and I/O may go. */
+/** Marks the session as up when its queue runs, so that commands and I/O can be sent. */
 void kernel_session_up(struct plane *plane, struct kernel_session *session);
-/** Its paths fail in all maps at once, then the manager hears of it. */
+/** Fails the session's paths in all maps in one step, then notifies the manager. */
 void kernel_session_down(struct plane *plane, struct kernel_session *session,
 			 enum plane_down reason, const struct fault *fault);
 int kernel_session_attach(struct plane *plane, const struct plane_session_config *config,
@@ -189,28 +191,35 @@ extern const struct netlink_sessions_events kernel_sessions_events;
 
 /* kernel-commands.c */
 void kernel_execute(struct plane *plane, struct plane_command *command);
-/** Send what waited for the session, or refuse it. */
+/** Sends the commands that waited for the session, or rejects them if it is not up. */
 void kernel_commands_release(struct plane *plane, struct kernel_session *session);
 void kernel_commands_answer(struct plane *plane);
 
 /* kernel-crowd.c */
-/** The kernel has made the session, and its queue runs: it is up, now or with those that come. */
+/**
+ * Called when a new kernel session's queue runs. Marks the session as up, either now or at the end
+ * of the login burst.
+ */
 void kernel_crowd_come(struct plane *plane, struct kernel_session *session);
 int kernel_crowd_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-doubt.c */
-/** A unit attention that the kernel met: may LUNs lead to other units now? */
+/**
+ * Handles a unit attention that the kernel reported. Starts a revalidation if LUN numbers may now
+ * refer to different logical units.
+ */
 void kernel_doubt_hear(struct plane *plane, struct kernel_session *session, uint64_t lun,
 		       uint8_t asc, uint8_t ascq);
 void kernel_session_doubt(struct plane *plane, uint32_t session_id);
-/** Those that are due. */
+/** Starts the revalidations that are due. */
 void kernel_doubts_begin(struct plane *plane);
 int kernel_doubt_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
-/* kernel-hold.c: the I/O of lost sessions */
+/* kernel-hold.c: the I/O of failed sessions */
 /**
- * How long the kernel holds its I/O in an outage: as those who use its units want it.
- * @listed: a published map has units of it
+ * kernel_session_update_hold - set how long the kernel holds the session's I/O in an outage,
+ * depending on whether maps use its disks.
+ * @listed: a published map lists one of its LUNs
  */
 void kernel_session_follow_maps(struct plane *plane, struct kernel_session *session, bool listed);
 /** Set recovery_tmo: short if only maps use the session, otherwise long. */
@@ -219,40 +228,49 @@ void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *sess
 void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool running);
 /** A LUN is excluded from maps: make sure that the session has a recovery timeout. */
 void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session);
-/** The session is lost. @kernel_s: so long the kernel holds its I/O by itself; 0: nobody knows */
+/**
+ * Starts holding the I/O of a failed session. @kernel_s is how long the kernel holds it without an
+ * extension, or 0 if that is unknown.
+ */
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s);
-/** What is held for maps goes to them now. */
+/** Releases the held I/O to the maps. */
 void kernel_hold_end(struct plane *plane, struct kernel_session *session);
 size_t kernel_session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
 void kernel_session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun);
 void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out);
-/** Lost I/O goes on before anybody has said that it may. */
+/** Reports that held I/O was released before the write drain completed. */
 void kernel_hold_failed(struct plane *plane, const struct kernel_session *session,
 			const struct fault *fault);
-/** None is out any more. */
+/** Ends all outstanding barriers of the session. */
 void kernel_barriers_end(struct plane *plane, struct kernel_session *session);
-/** Its disks may get as many commands as they can take again. */
+/** Restores the normal queue depth of the session's disks. */
 void kernel_session_widen(struct plane *plane, struct kernel_session *session);
 int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
-/* kernel-leave.c: what ends only after the maps have let go of it */
+/* kernel-leave.c: teardown of sessions and LUNs once no map uses them */
 void kernel_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms);
 void kernel_session_forget(struct plane *plane, uint32_t session_id);
 void kernel_unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun);
 void kernel_unit_forget_unused(struct plane *plane, uint32_t session_id, uint64_t lun);
 bool kernel_unit_leaves(const struct plane *plane, uint32_t session_id, uint64_t lun);
 bool kernel_unit_gone(struct plane *plane, uint32_t session_id, uint64_t lun);
-/** A command to a unit that is on its way out waits: it is for what answers there next. */
+/**
+ * Queues @command and returns true if its LUN is being deleted. The command is meant for whichever
+ * logical unit appears at that number next.
+ */
 bool kernel_leave_wait(struct plane *plane, struct plane_command *command);
-/** What is held of a session may have been let go: it can end. */
+/** Schedules a check of the pending teardowns, for example after held I/O was released. */
 void kernel_leave_soon(struct plane *plane);
 int kernel_leave_on_timer(sd_event_source *source, uint64_t usec, void *owner);
-/** The session is down: nothing of it waits any more. */
+/**
+ * Called when the session is down. Cancels its pending logout, and schedules its destruction if it
+ * is unwanted.
+ */
 void kernel_leave_now(struct plane *plane, uint32_t session_id);
 void kernel_leave_free(struct plane *plane);
 
-/* kernel-adopt.c: what was there before */
+/* kernel-adopt.c: pre-existing sessions and ports */
 void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct plane_found *found),
 		  void *owner);
 int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *config, uint32_t key,
@@ -268,39 +286,42 @@ void kernel_unit_identity(struct plane *plane, uint32_t session_id, uint64_t lun
 
 /* kernel-map-events.c */
 extern const struct dm_maps_events kernel_maps_events;
-/** The session is lost: its devices take no I/O any more, in all maps, in one step. */
+/** Fails the paths of a failed session in all maps, in one step. */
 void kernel_maps_fail_session(struct plane *plane, uint32_t session_id);
-/** The kernel failed the device or took it offline: what the manager must know. */
+/** Fails the path of a device that the kernel took offline, and notifies the manager. */
 void kernel_maps_tell_failed(struct plane *plane, uint32_t session_id, uint64_t lun);
 
 /* kernel-lookup.c */
-/** NULL: none. */
+/** Returns NULL if there is no such map. */
 struct kernel_map *kernel_map_by_id(struct plane *plane, uint32_t map_id);
 /**
- * A path to this unit, in whatever map; @before: the one found last, or NULL. There may be two
- * while a unit moves from one map to another.
+ * Returns the next path to this LUN in any map. @before is the previous result, or NULL to start.
+ * There may be two paths while a LUN moves from one map to another.
  */
 struct kernel_path *kernel_path_of_unit(struct plane *plane, uint32_t session_id, uint64_t lun,
 					const struct kernel_path *before);
-/** Its paths can be found; not while ->paths changes. */
+/**
+ * These add the map's paths to plane->paths_by_session_lun and remove them. Remove them before
+ * changing ->paths.
+ */
 void kernel_map_list_paths(struct plane *plane, struct kernel_map *map);
 void kernel_map_unlist_paths(struct plane *plane, struct kernel_map *map);
-/** Its table is looked at again in the next turn of the loop. */
+/** Marks the map dirty, so that its table is recomputed in the next event loop iteration. */
 void kernel_map_touch(struct plane *plane, struct kernel_map *map);
-/** Something about this session is new, */
+/** Marks all maps with a path on this session dirty. */
 void kernel_maps_touch_session(struct plane *plane, uint32_t session_id);
-/** or about this unit's device. */
+/** Marks all maps with a path to this LUN dirty. */
 void kernel_maps_touch_unit(struct plane *plane, uint32_t session_id, uint64_t lun);
-/** Has the kernel a table with a disk of this port? */
+/** Returns whether a loaded table uses a disk of this port. */
 bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port);
 
-/* kernel-others.c: disks that show the unit of a map, and that others made */
+/* kernel-others.c: foreign disks, which belong to a map's LUN but are not its paths */
 size_t kernel_others_find(struct plane *plane, struct kernel_map *map,
 			  dev_t others[KERNEL_OTHERS_MAX]);
-/** Once the unit has a map nobody shall take it by another disk, be it there already or not. */
+/** Claims all current and future disks of a mapped LUN, so that it is not used directly. */
 void kernel_others_claim(struct plane *plane, struct kernel_map *map);
 void kernel_others_release(struct plane *plane, struct kernel_map *map);
-/** A disk of a session that is not ours: nobody takes it if its unit has a map. */
+/** Handles a disk of a session that pathd does not manage. Claims it if its LUN has a map. */
 void kernel_others_come(struct plane *plane, const struct disk *disk);
 void kernel_unit_expect(struct plane *plane, const char *identity, bool expected);
 
@@ -317,11 +338,11 @@ int kernel_check_disks(struct plane *plane, uint32_t session_id, const uint64_t 
 
 /* kernel-maps.c */
 struct kernel_path *kernel_map_path(const struct kernel_map *map, uint32_t path_id);
-/** The kernel has its table: the claims of its disks follow, and the limits of its sessions. */
+/** Called when a table has been loaded. Updates the disk claims and the sessions' hold times. */
 void kernel_map_loaded(struct plane *plane, struct kernel_map *map);
-/** It does not take a table as it is: somebody uses a disk. */
+/** Called when the kernel has rejected a table because one of its disks is in use. */
 void kernel_map_refused(struct plane *plane, const struct kernel_map *map);
-/** It is over. Its sessions may have lost their last map. */
+/** Frees a removed map, releases its claims and updates its sessions' hold times. */
 void kernel_map_forget(struct plane *plane, struct kernel_map *map);
 int kernel_map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault);
@@ -343,6 +364,6 @@ bool kernel_map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
 		      struct plane_map_stats *out);
 void kernel_map_device(struct plane *plane, uint32_t map_id, char name[32]);
 bool kernel_map_ready(struct plane *plane, uint32_t map_id);
-/** Bring the dirty ones to the kernel, as many as one turn of the loop has time for. */
+/** Publishes dirty maps to device-mapper until the time slice expires. */
 void kernel_maps_publish_dirty(struct plane *plane);
 void kernel_map_free(struct plane *plane, struct kernel_map *map);

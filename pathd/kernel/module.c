@@ -13,7 +13,7 @@
 
 #include "text-file.h"
 
-/* Of one that is built in the kernel says nothing here. */
+/* Returns false for a built-in module, which has no initstate file. */
 static bool is_loaded(const char *name)
 {
 	char path[128], state[8];
@@ -28,7 +28,7 @@ static bool is_loaded(const char *name)
 
 int module_load(const char *name, struct fault *fault)
 {
-	/* -b: a module that is blacklisted is not loaded for us, either. */
+	/* -b makes modprobe honour the module blacklist. */
 	char *const arguments[] = { "modprobe", "-q", "-b", (char *)name, NULL };
 	int status = 0, result;
 	pid_t child;

@@ -4,8 +4,8 @@
 struct fault;
 
 /**
- * module_load - have modprobe load a module of the kernel, with those it needs; blocks.
+ * module_load - load a kernel module and its dependencies with modprobe. Blocks.
  *
- * Returns 0, also when it is loaded already or built in, or a negative errno in @fault.
+ * Returns 0, also if the module is already loaded or built in, or a negative errno in @fault.
  */
 int module_load(const char *name, struct fault *fault);

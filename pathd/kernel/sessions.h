@@ -1,25 +1,30 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Kernel sessions: sockets handed to iscsi_tcp over NETLINK_ISCSI, kept when the daemon ends,
- * found again when it starts. One executor thread sends the commands (they serialise in the kernel
- * and can stall); events come to the loop on a socket of their own.
- * Source: Linux include/scsi/iscsi_if.h; docs/architecture.md says what was seen by running it.
+ * Kernel iSCSI sessions. Sockets are handed to iscsi_tcp over NETLINK_ISCSI. The sessions survive
+ * the daemon's exit and are found again at its next start. One executor thread sends the netlink
+ * commands, because the kernel serialises them and they can stall. Events reach the event loop on a
+ * separate socket.
  *
- * What ends how:
+ * Source: Linux include/scsi/iscsi_if.h. docs/architecture.md describes the observed behaviour.
  *
- *	lost, or netlink_sessions_drop()         down(); the kernel's session stays and waits for login_open()
- *	netlink_sessions_logout(), kept          Logout; down(LOGOUT); the kernel's session stays
- *	netlink_sessions_logout(), not kept      disks removed, Logout; down(LOGOUT), then gone()
- *	the same with commands that      down() for another reason; the kernel's session stays
- *	  do not end, or lost meanwhile
- *	netlink_sessions_destroy()               not attached: disks removed, gone(); attached: as not kept
- *	somebody else ends it            down(), then gone()
+ * How a session ends:
+ * - Connection failure or netlink_sessions_drop(): down(). The kernel session remains and waits for
+ *   login_open().
+ * - netlink_sessions_logout() with @keep: Logout, then down(LOGOUT). The kernel session remains.
+ * - netlink_sessions_logout() without @keep: the disks are removed, then Logout, down(LOGOUT) and
+ *   gone().
+ * - Either logout, if commands do not complete or the connection fails first: down() with another
+ *   reason. The kernel session remains.
+ * - netlink_sessions_destroy(): if the session is not attached, the disks are removed and gone()
+ *   follows. Otherwise it acts like a logout without @keep.
+ * - Another program destroys the session: down(), then gone().
  *
- * Only when gone() was told (or an attach failed that made the kernel's session: down() alone) may
- * the session be attached by a login of its own socket again; until then login_open() and attach
- * answer -EBUSY.
+ * The session can be attached again with a socket that was logged in from user space only after
+ * gone(), or after down() for a failed attach that was to create the kernel session. Until then,
+ * login_open() and attach return -EBUSY.
  *
- * Threads: called from the loop, never blocks; callbacks come in the loop, never from inside a call.
+ * Threads: called from the main event loop, and never blocks. Callbacks run in the event loop,
+ * never from within a call.
  */
 #pragma once
 
@@ -27,32 +32,41 @@
 
 struct netlink_sessions;
 
-#define NETLINK_SESSIONS_DEPTH_MAX 256 /* our limit: commands to one unit */
+#define NETLINK_SESSIONS_DEPTH_MAX 256 /* our limit: queue depth of one LUN */
 
-/* What a session's SCSI host is called; its units are HOST:0:0:LUN. */
+/* Each session has a SCSI host, and its LUNs have the addresses HOST:0:0:LUN. */
 struct netlink_sessions_events {
-	/** session_attach() is done: the kernel's queue runs; its host number is @host. */
+	/**
+	 * The attach has completed and the kernel's queue is running. @host is the SCSI host
+	 * number.
+	 */
 	void (*attached)(void *owner, uint32_t session_id, uint32_t nexus, uint32_t host);
-	/** As plane_events.session_down; a failed attach too (nexus never worked). */
+	/**
+	 * Like plane_events.session_down. Also called for a failed attach, whose @nexus never
+	 * worked.
+	 */
 	void (*down)(void *owner, uint32_t session_id, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
 	void (*async)(void *owner, uint32_t session_id, uint32_t nexus,
 		      const struct plane_async *async);
-	/** The kernel's session and its SCSI host are no more: see above. */
+	/** The kernel session and its SCSI host have been destroyed; see above. */
 	void (*gone)(void *owner, uint32_t session_id);
-	/** netlink_sessions_hold_now() failed: the time of before counts. */
+	/** netlink_sessions_hold_now() has failed, so the previous timeout still applies. */
 	void (*not_held)(void *owner, uint32_t session_id, const struct fault *fault);
 };
 
-/** netlink_sessions_open - may block; loads iscsi_tcp. Returns 0 or a negative errno in @fault. */
+/**
+ * netlink_sessions_open - load iscsi_tcp and open the netlink sockets. May block. Returns 0 or a
+ * negative errno in @fault.
+ */
 int netlink_sessions_open(struct sd_event *event, const struct netlink_sessions_events *events,
 			  void *owner, struct netlink_sessions **out, struct fault *fault);
-/** Leaves the kernel's sessions as they are. NULL is allowed. Blocks shortly. */
+/** Leaves the kernel sessions unchanged. Accepts NULL. Blocks briefly. */
 void netlink_sessions_close(struct netlink_sessions *sessions);
 
 /**
- * As plane_ops.session_attach: the first time it makes the kernel's session; after login_open() it
- * starts the one that is there. Ends in attached() or down().
+ * Implements plane_ops.session_attach. The first call creates the kernel session, and a call after
+ * login_open() restarts the existing one. Completes with attached() or down().
  */
 int netlink_sessions_attach(struct netlink_sessions *sessions,
 			    const struct plane_session_config *config,
@@ -60,36 +74,43 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session_id,
 			     const struct plane_session_timers *timers);
 /**
- * Wait until the kernel has no command outstanding, then log out; after @drain_ms drop the connection.
- * @keep: the kernel's session and its disks stay, for login_open(); else they end, and gone()
- *	follows down(): the caller has taken its units out of use
+ * netlink_sessions_logout - wait until the kernel has no outstanding commands, then log out. Drops
+ * the connection instead if that takes longer than @drain_ms.
+ * @keep: keep the kernel session and its disks for login_open(). Otherwise they are removed and
+ *   gone() follows down(), so the caller must have stopped using the LUNs.
  */
 void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session_id,
 			     uint32_t drain_ms, bool keep);
 /**
- * A command has waited for @waited_ms. If that is longer than command_timeout_ms, and none is outstanding at
- * the target, that one lets none in: down() follows, and a login opens another command window.
+ * Called when a command has waited for @waited_ms. If that exceeds command_timeout_ms while no
+ * command is outstanding at the target, the target's command window is closed. down() then follows,
+ * and the next login opens a new window.
  */
 void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t session_id,
 				   uint32_t waited_ms);
-/** The connection ends, the kernel's session stays (its disks wait for a login). */
+/** Closes the connection. The kernel session remains, and its disks wait for a login. */
 void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_id);
-/** Nothing is wanted of it any more: see above. Nothing follows for one that is not there. */
+/** Destroys the session as described above. No callback follows if it does not exist. */
 void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t session_id);
 
-/** What the kernel had when netlink_sessions_open() was called; the key is the kernel's session number. */
+/**
+ * Visits the sessions that existed at netlink_sessions_open(). Each key is the kernel's session ID.
+ */
 void netlink_sessions_found(struct netlink_sessions *sessions,
 			    void (*visit)(void *owner, const struct plane_found *found),
 			    void *owner);
 /**
- * Take one of these. One that runs: attached() follows; one that does not waits for login_open().
- * netlink_sessions_host() knows its host at once. Returns 0, -ENOENT, -EBUSY or -ENOMEM.
+ * Adopts a session from netlink_sessions_found(). If it is running, attached() follows. Otherwise
+ * it waits for login_open(). netlink_sessions_host() works immediately in both cases. Returns 0,
+ * -ENOENT, -EBUSY or -ENOMEM.
  */
 int netlink_sessions_adopt(struct netlink_sessions *sessions,
 			   const struct plane_session_config *config, uint32_t key,
 			   struct fault *fault);
 
-/* As in struct plane_ops; received() shows the task tag of the request that was given. */
+/*
+ * As in struct plane_ops. The PDUs passed to received() have the task tag of the caller's request.
+ */
 int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t session_id, int fd,
 				const struct plane_login_events *events, void *owner,
 				struct fault *fault);
@@ -99,26 +120,27 @@ void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t se
 bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_id,
 			    struct plane_session_stats *out);
 
-/** The kernel's number of a session; false: it has none (yet). */
+/** Gets the kernel's session ID. Returns false if there is none (yet). */
 bool netlink_sessions_sid(const struct netlink_sessions *sessions, uint32_t session_id,
 			  uint32_t *sid);
 
-/** The SCSI host of a session; false: it has none (yet). */
+/** Gets the session's SCSI host number. Returns false if there is none (yet). */
 bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t session_id,
 			   uint32_t *host);
 
 /**
- * How long the kernel holds I/O of a session that will be lost before it fails it up, seconds.
- * 0 at first; an adopted session has what it had. What waits now is failed up too when that gets
- * shorter.
+ * Sets how many seconds the kernel holds I/O after a future session failure before it fails the I/O
+ * to the layer above. The initial value is 0, and an adopted session keeps its value. Lowering it
+ * also fails the I/O that is currently waiting.
  */
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s);
 /** The current value of netlink_sessions_hold(); UINT32_MAX means no timeout. */
 uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
 					   uint32_t session_id);
 /**
- * The same for what it holds now of a session that was lost: so long from now on, whatever was said
- * before; 0: it is failed up at once. Each time costs that I/O one of the kernel's five attempts.
+ * Sets the hold time for the I/O of a session that has already failed. It expires @hold_s from now,
+ * regardless of earlier values, and 0 fails the I/O immediately. Each call uses up one of the
+ * kernel's five retries for that I/O.
  */
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Small files of the kernel, below /proc and /sys. */
+/* Reads small files in /proc and /sys. */
 #pragma once
 
 #include <errno.h>
@@ -10,11 +10,11 @@
 #include "base/cleanup.h"
 
 /**
- * text_file_read - what the file says, as far as it has room.
- * @at: the open folder below which @path is, or AT_FDCWD
- * @out: "" when it cannot be read
+ * text_file_read - read a file into a NUL-terminated buffer, truncating it if necessary.
+ * @at: the directory descriptor that @path is relative to, or AT_FDCWD
+ * @out: set to "" if the file cannot be read
  *
- * Returns the length, or a negative errno. May block shortly.
+ * Returns the length, or a negative errno. May block briefly.
  */
 static inline int text_file_read(int at, const char *path, char *out, size_t size)
 {
@@ -27,7 +27,7 @@ static inline int text_file_read(int at, const char *path, char *out, size_t siz
 	return length < 0 ? -errno : (int)length;
 }
 
-/** text_file_line - likewise its first line, without its end. */
+/** text_file_line - like text_file_read(), but only the first line, without the newline. */
 static inline int text_file_line(int at, const char *path, char *out, size_t size)
 {
 	const int length = text_file_read(at, path, out, size);

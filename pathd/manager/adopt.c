@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What was in the plane before this daemon: sessions that run are taken over as they are, with I/O
- * on them and without a login. Their units are probed as after one. Until all of it is settled
- * the plane leaves the tables of the maps that were there alone: half of the paths are not yet known.
+ * Adopts the sessions that existed in the data plane before this daemon started. Running sessions
+ * are adopted without a login and without interrupting I/O, and their LUNs are probed as after a
+ * login. Until all of them have settled, the data plane does not change the tables of pre-existing
+ * maps, because some of their paths are not known yet.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,10 +15,10 @@
 #include "pathd/state/interface.h"
 #include "timer.h"
 
-#define ADOPTION_MS 10000 /* our limit: maps wait so long for sessions that do not come up */
-#define ADOPTION_MORE_MS 2000 /* and so much longer as long as paths arrive */
+#define ADOPTION_MS 10000 /* our limit: how long maps wait for sessions that do not come up */
+#define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */
 
-/* plane->found() shows each only while it is called. */
+/* Copies of the entries from plane_ops->found(), which are valid only during its callback. */
 struct findings {
 	struct plane_found *all;
 	size_t count;
@@ -34,7 +35,7 @@ static void note_found(void *owner, const struct plane_found *found)
 			reallocarray(findings->all, room, sizeof(*findings->all));
 
 		if (!grown)
-			return; /* it stays as it is, and is found by the next start */
+			return; /* the session is left alone until the next start */
 		findings->all = grown;
 		findings->room = room;
 	}
@@ -67,7 +68,7 @@ static int make_session(struct manager *manager, const struct plane_found *found
 		return fault_set(fault, -ENOMEM, "no memory for a target");
 	target_spell(target, names->target_name);
 	request.target = target;
-	/* The early daemon counts its slots by itself. */
+	/* The early-boot instance numbers its slots independently, so look the slot up by ISID. */
 	if (found->ours)
 		isids_find_slot(manager->isids, request.initiator_name, name, &names->isid, &request.slot);
 	if (found->ours && !session_has_slot(manager, target, request.slot))
@@ -97,7 +98,11 @@ static void find_interface(struct session *session, const struct plane_found *fo
 		interface_to(&to, name);
 }
 
-/* No socket tells whether it is tied. Only ours are; and where the guard was missing, we may not have known yet. */
+/*
+ * Returns whether the session's socket is tied to IPsec. This cannot be read from the socket, so it
+ * is inferred. Only pathd ties sockets, and if the drop policy was missing at startup, the previous
+ * daemon may not have known yet that the portal needs IPsec.
+ */
 static bool is_tied(struct session *session, const struct plane_found *found)
 {
 	const struct ipsec_portal *portal = ipsec_find(session->nexus.manager, &session->link.peer);
@@ -138,7 +143,10 @@ static void take_over(struct session *session, const struct plane_found *found, 
 	nexus_bring_up(&session->nexus);
 }
 
-/* A name server may not answer now: it may be the storage that is away. */
+/*
+ * Caches the address that the session is connected to. DNS may not respond now, because it may
+ * depend on the unavailable storage.
+ */
 static void note_host(struct manager *manager, const struct plane_found *found)
 {
 	const struct iscsi_address *asked = &found->names.address;
@@ -166,7 +174,7 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	if (manager->setup.plane_ops->nexus_adopt(manager->plane, &config, found->key, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "cannot take over a session to %s at %s: %s",
 			 session->nexus.target, session->nexus.portal, fault.text);
-		session->forgotten = true; /* the plane never knew it by this number */
+		session->forgotten = true; /* the data plane never knew this session ID */
 		session_free(session);
 		return;
 	}
@@ -221,7 +229,7 @@ static void adopt(struct manager *manager, const struct plane_found *found)
 	}
 }
 
-/* ---- all of it ---- */
+/* ---- adoption as a whole ---- */
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
@@ -263,7 +271,10 @@ void adoption_begin(struct manager *manager)
 	manager_settle_soon(manager);
 }
 
-/* The maps of what was settled are published by now, but for those that wait for their records. */
+/*
+ * The maps of settled sessions have been published by now, except those whose records are still
+ * being stored.
+ */
 void adoption_check(struct manager *manager)
 {
 	struct adoption *adoption = &manager->adoption;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Maps that services need. The daemon only keeps which they are and tells whether they can be opened:
- * who waits for them is pathctl, which outlasts a daemon, and may be there before it.
+ * Bound maps are maps that services depend on. The daemon only stores the bindings and reports
+ * whether each map can be opened. pathctl does the waiting, because it survives a daemon restart
+ * and may start before the daemon.
  */
 #include "bindings.h"
 
@@ -23,9 +24,9 @@ static int refuse_early(struct fault *fault)
 			     "only the early daemon runs, which does not know what is bound");
 }
 
-/* ---- what is missing ---- */
+/* ---- describing volumes ---- */
 
-/* Of a map that cannot be opened. @room: for what is no constant */
+/* Returns the reason why a map cannot be opened: a constant, or text formatted in @buffer. */
 static const char *tell_missing(const struct manager *manager, const struct map_record *record,
 				char room[REASON_SIZE])
 {
@@ -56,7 +57,7 @@ static const char *tell_missing(const struct manager *manager, const struct map_
 	return room;
 }
 
-/* @record: NULL: nobody knows one of this @name */
+/* @record is NULL if no map called @name is known. */
 static struct json_object *describe(const struct manager *manager, const char *name,
 				    const struct map_record *record)
 {
@@ -96,7 +97,7 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 
 /* ---- binding ---- */
 
-/* Waits for the disk. */
+/* A change of bindings that is being written to the state database. */
 struct binding_change {
 	struct manager *manager;
 	struct command *command;
@@ -105,7 +106,10 @@ struct binding_change {
 	char wwids[][STORE_WWID_SIZE];
 };
 
-/* Will nobody look for its unit after the next boot? Other transports need no login of ours. */
+/*
+ * Returns true if no persistent login will find the map's LUN after the next boot. Other transports
+ * need no login.
+ */
 static bool lacks_login(const struct manager *manager, const struct map_record *record)
 {
 	const struct login_record *login;
@@ -140,7 +144,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		struct map_record *record = map_record_find(change->manager, change->wwids[i]);
 
 		if (!record)
-			continue; /* it is being forgotten */
+			continue; /* the record is being purged */
 		record->bound = change->bound;
 		command_part(change->command, record->stored.name, tell_change(change->manager, record),
 			     NULL);
@@ -149,8 +153,10 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 }
 
 /*
- * A map that came while the disk was full is not on it, and a binding needs it there. One that is being changed
- * is on its way. @out: NULL only counts
+ * Adds the changes that store the map's record to @out, and returns their number. With @out NULL it
+ * only counts them. A binding needs the record in the database, and the record is missing there if
+ * the map appeared while the disk was full. A record that is being changed is already being
+ * written.
  */
 static size_t put_record(const struct map_record *record, struct store_change *out)
 {
@@ -184,7 +190,9 @@ static int store(struct binding_change *change, struct fault *fault)
 	return manager_store(change->manager, changes, count, on_stored, change, fault);
 }
 
-/* @named: NULL: all are meant that can be */
+/*
+ * Returns whether the command changes @record. With @named NULL, it applies to all eligible maps.
+ */
 static bool changes(const struct map_record *record, const struct map_record *named, bool bound)
 {
 	if (record->bound == bound)

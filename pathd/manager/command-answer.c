@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* When a command answers: nothing holds it any more, and the maps that it brings can be opened. */
+/*
+ * Delivers the replies to commands. A command completes when it has no references left and the maps
+ * that it waits for can be opened.
+ */
 #include "command-internal.h"
 
 #include <stdio.h>
@@ -25,7 +28,10 @@ static void tell_parts(struct command *command)
 	}
 }
 
-/* Others may wait for a node that never comes. */
+/*
+ * Returns whether the command waits for @map. It must not wait for unrelated maps, whose device
+ * nodes may never appear.
+ */
 static bool brings(const void *owner, const struct map *map)
 {
 	const struct command *command = owner;
@@ -62,7 +68,10 @@ static bool waits_for_device(struct command *command)
 	return false;
 }
 
-/* A callback may start a command (appended) or forget one (its reply is emptied): both are safe. */
+/*
+ * A callback may safely start a command, which is appended to the list, or call
+ * manager_cancel_replies(), which only clears the reply.
+ */
 void commands_flush(struct manager *manager, bool may_finish)
 {
 	struct command *command;

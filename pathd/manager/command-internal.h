@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a command collects (command.c) until it answers (command-answer.c). */
+/*
+ * The state of a running command, shared by command.c, which collects the results, and
+ * command-answer.c, which sends the reply.
+ */
 #pragma once
 
 #include "base/fault.h"
 #include "command.h"
 #include "pathd/plane.h"
 
-/* A part that waits for the loop's next turn. */
+/* A partial result that is delivered in the next event loop iteration. */
 struct waiting_part {
 	struct list node;
 	char *object;
@@ -14,7 +17,7 @@ struct waiting_part {
 	bool has_session;
 	uint32_t session_id;
 	bool unneeded;
-	struct fault fault; /* code 0: it worked */
+	struct fault fault; /* code 0: success */
 };
 
 struct command {
@@ -22,16 +25,16 @@ struct command {
 	struct manager *manager;
 	struct manager_reply reply;
 	unsigned int held;
-	bool brings_maps; /* of these sessions, a bit for each; */
+	bool brings_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
-	uint32_t map_id; /* or this one; 0: none */
-	uint64_t give_up_ms; /* does not wait for their devices any more; 0: it has not begun to */
+	uint32_t map_id; /* also wait for this map; 0: none */
+	uint64_t give_up_ms; /* deadline for the map devices; 0: not waiting yet */
 	struct list parts;
-	struct fault fault; /* the first one; code 0: none */
-	bool worked;         /* some part has; */
-	struct fault absent; /* else this counts, too */
+	struct fault fault; /* the first error; code 0: none */
+	bool worked;         /* a session part has succeeded */
+	struct fault absent; /* becomes the error if no session part succeeded */
 };
 
-/** Both take it out of its list. */
+/** Both functions also remove the object from its list. */
 void command_free_part(struct waiting_part *part);
 void command_free(struct command *command);

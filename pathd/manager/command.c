@@ -167,7 +167,7 @@ int command_unneeded(struct manager *manager, const struct manager_reply *reply,
 	return 0;
 }
 
-/* ---- several that wait for the same ---- */
+/* ---- commands that wait for the same operation ---- */
 
 struct waiting_command {
 	struct list node;
@@ -179,7 +179,7 @@ void command_join(struct list *waiting, struct command *command)
 	struct waiting_command *joined = command ? calloc(1, sizeof(*joined)) : NULL;
 
 	if (!joined)
-		return; /* out of memory: it is answered too soon */
+		return; /* out of memory: the command replies too early */
 	joined->command = command_hold(command);
 	list_append(waiting, &joined->node);
 }
@@ -229,7 +229,7 @@ void commands_release(struct list *waiting)
 	}
 }
 
-/* ---- its end ---- */
+/* ---- freeing ---- */
 
 void command_free(struct command *command)
 {

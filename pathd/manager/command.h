@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A command under way: counts what it waits for, collects the parts, answers from the loop.
- * Every function takes NULL for "nobody asked" and then does nothing.
+ * An asynchronous command in progress. It holds one reference for each operation that it waits for,
+ * collects the per-object results ("parts") and replies from the event loop.
+ *
+ * The functions accept a NULL command, for work that no client has requested, and then do nothing.
+ * The exception is command_withdraw().
  */
 #pragma once
 
@@ -14,75 +17,87 @@
 
 struct command;
 
-/** command_new - held once by the caller; NULL in @out's place: -ENOMEM. @reply may be NULL. */
+/**
+ * command_new - create a command with one reference, owned by the caller. @reply may be NULL.
+ * Returns 0 and sets *@out, or -ENOMEM.
+ */
 int command_new(struct manager *manager, const struct manager_reply *reply, struct command **out,
 		struct fault *fault);
 
 /**
- * Maps come with the sessions that it names in its parts: it answers when they can be opened, or this
- * takes long.
+ * command_await_maps - delay the reply until the maps of the sessions in the command's parts can be
+ * opened, or until the data plane's map_ready_ms has expired.
  */
 void command_brings_maps(struct command *command);
 
-/** The same with one map, which may have another name. */
+/** Like command_await_maps(), for one map. It is given by ID because its name may change. */
 void command_brings_map(struct command *command, uint32_t map_id);
 
 /**
- * command_unneeded - a whole command that has nothing to change: all is so already, as @why says. It
- * answers like any other. Returns 0 or -ENOMEM.
+ * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
+ * explanation for the user. The reply is delivered as for any other command. Returns 0 or -ENOMEM.
  */
 int command_unneeded(struct manager *manager, const struct manager_reply *reply, const char *object,
 		     const char *why, struct fault *fault);
 
-/** One more thing to wait for. Returns @command. */
+/** Takes a reference for one more operation to wait for. Returns @command. */
 struct command *command_hold(struct command *command);
 
-/** One thing less; the last one makes the command answer, in the loop's next turn. */
+/** Drops a reference. After the last one, the command replies in the next event loop iteration. */
 void command_release(struct command *command);
 
-/** command_part - one object is done. @detail and @fault may be NULL; the first fault is kept. */
+/**
+ * command_part - report the result for one object. @detail and @fault may be NULL. The first error
+ * becomes the result of the command.
+ */
 void command_part(struct command *command, const char *object, const char *detail,
 		  const struct fault *fault);
 
 /**
- * command_part_absent - nobody was there, which may be as it should be: an error of the command only where
- * nothing else of it worked.
+ * command_part_absent - report that a portal could not be reached, which may be expected. @fault
+ * becomes the result of the command only if no session part has succeeded.
  */
 void command_part_absent(struct command *command, const char *object, const struct fault *fault);
 
-/** As command_part(), with the session's number. */
+/** Like command_part(), with a session ID. */
 void command_part_session(struct command *command, const char *object, const char *detail,
 			  uint32_t session_id, const struct fault *fault);
 
-/** The same, and there was nothing to do. */
+/** Like command_part_session(), for a session that needed no change. */
 void command_part_unneeded(struct command *command, const char *object, const char *detail,
 			   uint32_t session_id);
-/** The same of what is no session. */
+/** Reports that an object other than a session needed no change. */
 void command_part_as_it_was(struct command *command, const char *object, const char *why);
 
-/** The command returns an error itself: it never was, nothing is called. */
+/** Frees a command without calling its reply. Use it when the command function returns an error. */
 void command_drop(struct command *command);
 
-/** The same when others hold it already: the reply is forgotten, the rest goes on. */
+/**
+ * Like command_drop(), if other code already holds references: cancels the reply and drops the
+ * caller's reference. The started operations continue. @command must not be NULL.
+ */
 void command_withdraw(struct command *command);
 
-/** The whole command failed; no part. */
+/** Fails the command as a whole, without reporting a part. */
 void command_fail(struct command *command, const struct fault *fault);
 
-/** @command waits for the same as others: @waiting is the list of them. */
+/** Adds @command to @waiting, a list of commands that wait for one operation, and holds it. */
 void command_join(struct list *waiting, struct command *command);
-/** To all of these. */
+/** These functions apply their command_*() counterpart to every command in @waiting. */
 void commands_part(struct list *waiting, const char *object, const char *detail,
 		   const struct fault *fault);
 void commands_part_session(struct list *waiting, const char *object, const char *detail,
 			   uint32_t session_id, const struct fault *fault);
 void commands_part_absent(struct list *waiting, const char *object, const struct fault *fault);
 void commands_fail(struct list *waiting, const struct fault *fault);
-/** It has come: the list is empty again. */
+/** Releases every command in @waiting and empties the list, when the operation has completed. */
 void commands_release(struct list *waiting);
 
-/** commands_flush - make the calls that are due. From the loop's settle step only. */
+/**
+ * commands_flush - deliver pending parts and, if @may_finish, the final replies. Call it only from
+ * on_settle() in manager.c.
+ */
 void commands_flush(struct manager *manager, bool may_finish);
 
-/** commands_free - drop all without a call (the manager closes). */
+/** commands_free - free all commands without replying, when the manager closes. */
 void commands_free(struct manager *manager);

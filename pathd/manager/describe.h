@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What people and programs see of the manager's objects: JSON arrays, new ones, of the types in
- * org.pathd.varlink. Whoever owns an object describes it, so a new field is a line there and one in
- * the interface. By what control decides stands in views.h. Loop thread only, without waiting.
+ * JSON descriptions of the manager's objects for clients. Each function returns a new array of a
+ * type from org.pathd.varlink. The module that owns an object also describes it, so a new field
+ * needs one line there and one in the interface. The data that control/ bases decisions on is in
+ * views.h. All functions run in the main event loop and never block.
  */
 #pragma once
 
@@ -11,48 +12,56 @@
 struct json_object;
 struct manager;
 
-/** Of type Portal. */
+/** Returns an array of Portal. */
 struct json_object *manager_describe_portals(struct manager *manager);
 
-/** Of type IsnsServer. */
+/** Returns an array of IsnsServer. */
 struct json_object *manager_describe_isns_servers(struct manager *manager);
 
-/** Of type Target. @name: only this one, in small letters or capital ones; NULL: all */
+/** Returns an array of Target. @name selects one target, ignoring case; NULL selects all. */
 struct json_object *manager_describe_targets(struct manager *manager, const char *name);
 
-/** Of type Persistent: the stored logins. Secrets are never shown. */
+/** Returns the stored logins as an array of Persistent. Secrets are never included. */
 struct json_object *manager_describe_persistents(struct manager *manager);
 
-/** Of type Session. @target: only those to it, in small letters or capital ones; @session: only this one; -1: all */
+/**
+ * Returns an array of Session.
+ * @target: only sessions to this target, ignoring case; NULL: all
+ * @session: only the session with this ID; -1: all
+ */
 struct json_object *manager_describe_sessions(struct manager *manager, const char *target,
 					      int64_t session);
-/** Of type LoginFailures: causes that there were since the daemon started. */
+/** Returns an array of LoginFailures, with the causes seen since the daemon started. */
 struct json_object *manager_describe_login_failures(struct manager *manager);
-/** Of type Connection, as above. */
+/** Returns an array of Connection. @session selects one session; -1 selects all. */
 struct json_object *manager_describe_connections(struct manager *manager, int64_t session);
 /** Of type SlowFailover: sessions that have maps and also a disk that is in use without one. */
 struct json_object *manager_describe_slow_failover(struct manager *manager);
-/** Of type SessionStats. */
+/** Returns an array of SessionStats. */
 struct json_object *manager_describe_session_stats(struct manager *manager);
 
-/** Of type Path, by map and group. @map: name, alias or WWID; NULL: all; @session: as above */
+/**
+ * Returns an array of Path, ordered by map and path group.
+ * @map: name, alias or WWID; NULL: all
+ * @session: only paths of this session; -1: all
+ */
 struct json_object *manager_describe_paths(struct manager *manager, const char *map,
 					   int64_t session);
-/** The same with their latencies, which doubles the work. */
+/** Like manager_describe_paths(), with latencies. This takes twice as long. */
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
 						 int64_t session);
-/** Of type PathStats. */
+/** Returns an array of PathStats. */
 struct json_object *manager_describe_path_stats(struct manager *manager, const char *map);
 
-/** Of type Map. @map: as above */
+/** Returns an array of Map. @map is a name, alias or WWID; NULL selects all. */
 struct json_object *manager_describe_maps(struct manager *manager, const char *map);
-/** Of type MapStats. */
+/** Returns an array of MapStats. */
 struct json_object *manager_describe_map_stats(struct manager *manager, const char *map);
 
-/** Of type GoneMap: maps of before whose units are not there. */
+/** Returns an array of GoneMap: the stored maps whose LUNs are absent. */
 struct json_object *manager_describe_gone_maps(struct manager *manager);
 
-/** Of type Reservation, as last read. @map: as above */
+/** Returns an array of Reservation, as last read from the LUN. @map NULL selects all maps. */
 struct json_object *manager_describe_reservations(struct manager *manager, const char *map);
-/** Of type Fence. @map: also one that is not there now; NULL: there never was such a map */
+/** Returns an array of Fence, or NULL if @map never existed. The map may currently be absent. */
 struct json_object *manager_describe_fences(struct manager *manager, const char *map);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Events that an administrator may want to find, and what they mean. The catalog of the journal and
- * pathd-events(7) are made of this table. An id is never used again for something else; new ones
- * come from `systemd-id128 new`.
+ * The events that an administrator may want to search for, with their explanations. The journal
+ * catalog and pathd-events(7) are generated from this table. Never reuse an ID. Generate new ones
+ * with `systemd-id128 new`.
  */
 #include "event-table.h"
 
@@ -11,7 +11,7 @@
 #include "base/array.h"
 
 static const struct event_row rows[] = {
-	/* States that something went to. */
+	/* State changes, by noun and new state. */
 	{ EVENT_OF_STATE, "map", "degraded", "map-degraded",
 	  "6dc2dc51b3334e2fb8e2fd93e4a4f8db",
 	  "Map @PATHD_OBJECT@ has lost a path",
@@ -101,7 +101,7 @@ static const struct event_row rows[] = {
 	  "Somebody else holds a reservation that does not let this node write. `pathctl pr "
 	  "status @PATHD_OBJECT@` shows which, and by whom." },
 
-	/* All others. */
+	/* Other events. */
 	{ EVENT_UNIT_FULL, NULL, NULL, "unit-full",
 	  "3f176d88454f42259302508ad6ea9972",
 	  "The unit of map @PATHD_OBJECT@ has no space left",

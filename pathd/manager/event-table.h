@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the journal's catalog says of events. libc only: it is read at build, too. */
+/*
+ * The journal catalog entries for events. This module depends only on libc, because event-texts.c
+ * also uses it at build time.
+ */
 #pragma once
 
 #include <stddef.h>
 
-/** Events that no state tells; each has a row. */
+/** Event types. Each one except EVENT_STATE_CHANGE has exactly one row in the table. */
 enum event {
-	EVENT_OF_STATE, /* has one if its noun and the state that it went to have */
+	EVENT_OF_STATE, /* a state change; the row, if any, is found by noun and new state */
 	EVENT_UNIT_FULL,
 	EVENT_UNIT_FILLS,
 	EVENT_UNIT_HEALTH,
@@ -47,16 +50,16 @@ enum event {
 
 struct event_row {
 	enum event event;
-	const char *noun;    /* with EVENT_OF_STATE, as ->to; else NULL */
+	const char *noun;    /* ->noun and ->to are set only for EVENT_STATE_CHANGE */
 	const char *to;
-	const char *name;    /* for programs, never changed: "map-queueing" */
+	const char *name;    /* stable name for programs: "map-queueing" */
 	const char *id;      /* MESSAGE_ID: 32 hex digits */
-	const char *subject; /* as the catalog has them: @PATHD_OBJECT@ is the object's name */
+	const char *subject; /* catalog text; @PATHD_OBJECT@ stands for the object's name */
 	const char *help;
 };
 
-/** event_row - NULL: the catalog does not have it. @to: may be NULL */
+/** event_row - look up an event. @to may be NULL. Returns NULL if the catalog has no entry. */
 const struct event_row *event_row(enum event event, const char *noun, const char *to);
 
-/** event_row_at - the table; NULL behind its end. */
+/** event_row_at - return the row at @index, or NULL if @index is beyond the end of the table. */
 const struct event_row *event_row_at(size_t index);

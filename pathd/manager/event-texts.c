@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Runs at build: prints what the tables of events and causes say, as the journal's catalog or as
- * pathd-events(7). Usage: event-texts catalog|manual
+ * Build-time tool that prints the tables of events and causes as the journal catalog or as
+ * pathd-events(7).
+ *
+ * Usage: event-texts catalog|manual
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -14,7 +16,7 @@
 #define OBJECT "@PATHD_OBJECT@"
 #define LINE_COLUMNS 78
 
-/* At blanks: the journal's reader shows lines as they are. */
+/* Wraps at spaces, because journalctl prints catalog lines unchanged. */
 static void print_wrapped(const char *text)
 {
 	size_t column = 0;
@@ -46,7 +48,10 @@ static void print_catalog(void)
 	}
 }
 
-/* `commands` are bold, with hyphens that can be copied; what stands for a name is in italics. */
+/*
+ * Prints `commands` in bold and the object placeholder in italics. Hyphens are escaped so that they
+ * can be copied and pasted.
+ */
 static void print_roff(const char *text)
 {
 	bool command = false;

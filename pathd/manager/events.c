@@ -14,7 +14,7 @@
 
 #define EVENT_TEXT_MAX 512
 
-/* An event and its strings in one piece of memory. */
+/* An event and its strings in a single allocation. */
 struct kept_event {
 	struct manager_event event;
 	char strings[];
@@ -24,7 +24,8 @@ struct events {
 	uint64_t last;
 	uint64_t counts[EVENT_COUNT];
 	struct list subscriptions;
-	struct kept_event *ring[MANAGER_EVENTS_KEPT]; /* sequence modulo size; NULL: none or lost */
+	/* indexed by sequence modulo size; NULL: unused or allocation failed */
+	struct kept_event *ring[MANAGER_EVENTS_KEPT];
 };
 
 struct manager_subscription {
@@ -51,7 +52,7 @@ void events_free(struct events *events)
 		return;
 	for (size_t i = 0; i < MANAGER_EVENTS_KEPT; i++)
 		free(events->ring[i]);
-	/* Whoever still listens keeps a handle that it may give back later. */
+	/* Subscribers keep their handles, and may still call manager_unsubscribe() later. */
 	list_for_each_safe(subscription, after, &events->subscriptions, node)
 		list_remove(&subscription->node);
 	free(events);
@@ -107,7 +108,10 @@ static struct kept_event *make_event(const struct event_subject *subject, const 
 	return kept;
 }
 
-/* PATHD_MAP, PATHD_SESSION, … beside PATHD_OBJECT: so that one question finds all about a thing. */
+/*
+ * Returns the journal field (PATHD_MAP, PATHD_SESSION, …) that is logged in addition to
+ * PATHD_OBJECT, so that one query finds all events about an object.
+ */
 static const char *field_of_noun(const char *noun)
 {
 	static const struct {
@@ -141,7 +145,7 @@ static void log_event(const struct event_subject *subject, const char *map,
 		{ "PATHD_NOUN", subject->noun },
 		{ "PATHD_OBJECT", subject->object },
 		{ field_of_noun(subject->noun), subject->object },
-		{ "PATHD_MAP", map }, /* of a path */
+		{ "PATHD_MAP", map }, /* for path events */
 		{ "PATHD_FROM", subject->from },
 		{ "PATHD_TO", subject->to },
 	};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The ring of events, and who listens. */
+/* The ring buffer of recent events, and its subscribers. */
 #pragma once
 
 #include <stdint.h>
@@ -12,13 +12,13 @@ struct events;
 struct events *events_new(void);
 void events_free(struct events *events);
 
-/** The newest sequence number; 0: none yet. */
+/** Returns the sequence number of the newest event, or 0 if there has been none. */
 uint64_t events_last(const struct events *events);
 
 /** events_count - the number of events of this kind since the daemon started. */
 uint64_t events_count(const struct events *events, enum event event);
 
-/** What an event is about. @from and @to may be NULL. */
+/** The object that an event refers to, and its old and new state. ->from and ->to may be NULL. */
 struct event_subject {
 	enum manager_event_level level;
 	const char *noun;
@@ -27,15 +27,21 @@ struct event_subject {
 	const char *to;
 };
 
-/** events_tell - keep it, log it, tell the subscribers. Short of memory it is only logged. */
+/**
+ * events_report - log an event, store it in the ring and notify the subscribers. If memory
+ * allocation fails, the event is only logged.
+ */
 __attribute__((format(printf, 4, 5))) void events_tell(struct events *events, enum event event,
 						       const struct event_subject *subject,
 						       const char *format, ...);
 
-/** events_tell_path - the same of a path; @map: by which it can be found, too; NULL: it has none */
+/**
+ * events_report_path - like events_report(), for a path. @map is the name of the path's map, so
+ * that a search for the map also finds the event; NULL if the path has no map.
+ */
 __attribute__((format(printf, 5, 6))) void events_tell_path(struct events *events, enum event event,
 							    const struct event_subject *subject,
 							    const char *map, const char *format, ...);
 
-/** events_emit - one that only its state names. */
+/** events_emit - report an event that is identified only by its noun and new state. */
 #define events_emit(events, ...) events_tell(events, EVENT_OF_STATE, __VA_ARGS__)

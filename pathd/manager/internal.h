@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What maps/ and sessions/ need of the manager, file by file. All of it belongs to the loop thread.
+ * Manager functions for use by maps/ and sessions/, grouped by source file. All of them run in the
+ * main event loop.
  */
 #pragma once
 
@@ -9,11 +10,11 @@
 /* services.c */
 void manager_settle_soon(struct manager *manager);
 uint64_t manager_now_ms(struct manager *manager);
-/** A session has been brought up: what that took for a moment is given back when all is quiet. */
+/** Counts a session initialization. After many, free heap memory is returned to the system. */
 void manager_trim_later(struct manager *manager);
-/** The copy of the state database is renewed, unless the daemon ends before. */
+/** Schedules a backup of the state database. The timer is not run if the daemon exits first. */
 void manager_copy_later(struct manager *manager);
-/** Submit changes; @done may be NULL: then a failure is only logged. */
+/** Submits changes to the state database. If @done is NULL, a failure is only logged. */
 int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
 		  store_done_fn done, void *owner, struct fault *fault);
 
@@ -21,14 +22,20 @@ int manager_store(struct manager *manager, const struct store_change *changes, s
 extern const struct plane_events manager_plane_events;
 
 /* adopt.c */
-/** Take over what the plane had before; afterwards adoption_check() when things have changed. */
+/** Adopts the sessions and maps that already exist in the data plane. */
 void adoption_begin(struct manager *manager);
-/** At the end of a turn: may the plane have its way with what was there before? */
+/**
+ * Ends the adoption once it is complete, which allows the data plane to change the tables of
+ * pre-existing maps. Call it at the end of an event loop iteration.
+ */
 void adoption_check(struct manager *manager);
 void adoption_free(struct manager *manager);
 
 /* neighbours.c */
-/** Look for others who manage disks, as long as the manager lives. *out stays NULL where nobody can be asked. */
+/**
+ * Starts the periodic check for other programs that manage the same disks. Leaves *@out NULL if
+ * there is no check function or the data plane does not support the check.
+ */
 int neighbours_new(struct manager *manager, struct neighbours **out, struct fault *fault);
-/** NULL is allowed. */
+/** Accepts NULL. */
 void neighbours_free(struct neighbours *neighbours);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Opening and closing, and the end of each turn of the loop. */
+/*
+ * Opens, closes and reconfigures the manager, and runs the work that is deferred to the end of each
+ * event loop iteration.
+ */
 #include "manager.h"
 
 #include <errno.h>
@@ -15,9 +18,9 @@
 #include "state/turn.h"
 #include "timer.h"
 
-/* ---- the end of a turn ---- */
+/* ---- end of an event loop iteration ---- */
 
-/* What happened to units, as far as it is their sessions' business. */
+/* Passes completed path probes and settled nexuses from maps/ to sessions/. */
 static void tell_sessions(struct manager *manager)
 {
 	while (!list_empty(&manager->probed_paths)) {
@@ -47,9 +50,12 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	while (proofs_reconcile_next(manager))
 		if (loop_turn_over(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
-	units_end(manager); /* now that no table names them */
+	units_end(manager); /* no table refers to them any more */
 	adoption_check(manager);
-	/* Whoever logged in wants to find the maps: they wait for their records. */
+	/*
+	 * A client expects the maps to exist when its login completes, so delay replies while new
+	 * maps wait for their records or for more paths.
+	 */
 	commands_flush(manager, manager->records_pending == 0 &&
 					list_empty(&manager->gathering.maps));
 	while (portal_answers_take(manager))
@@ -75,7 +81,7 @@ static int on_copy(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 static void init_lists(struct manager *manager)
 {
@@ -317,7 +323,7 @@ void manager_close(struct manager *manager)
 	if (manager->events && manager->plane)
 		proofs_close_nexuses(manager);
 	if (manager->events)
-		cancel_logins(manager); /* some go through the plane */
+		cancel_logins(manager); /* before the data plane closes: some logins use it */
 	if (manager->plane)
 		manager->setup.plane_ops->close(manager->plane);
 	if (manager->events)

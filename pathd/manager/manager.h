@@ -1,23 +1,30 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The manager: portals, targets, sessions, paths and maps, and what brings them to where the
- * administrator wants them. This is what control (the Varlink methods) and main.c call.
+ * The manager owns the portals, targets, sessions, paths and maps, and reconciles them with the
+ * state that the administrator has requested. This is its interface for control/ (the Varlink
+ * methods) and main.c.
  *
- * Threads: everything here runs in the loop thread and never blocks. Commands that wait for the
- * network or the disk answer through struct manager_reply; the others answer at once.
+ * Threads: all functions run in the main event loop and never block. Commands that wait for the
+ * network or the disk reply through struct manager_reply. The others return their result directly.
  *
- * Objects are named by text as people write it:
- *   portal   ADDRESS[:PORT], [IPV6]:PORT, HOST[:PORT]   (port 3260 when left out)
- *   target   its iSCSI name
- *   map      its name, alias or WWID
- * and by number: session (stable over reconnects), path (never used again for another path).
+ * Objects are identified by the text that a user would type:
+ * - portal: ADDRESS[:PORT], [IPV6]:PORT or HOST[:PORT]; the default port is 3260
+ * - target: its iSCSI name
+ * - map: its name, alias or WWID
+ * Sessions and paths are identified by number. A session ID is stable across reconnects, and a path
+ * ID is never reused.
  *
- * A command that was carried out already is no error: it answers that nothing had to be changed. A logout
- * from a target where nobody has ever logged in is one.
+ * Repeating a command is not an error: it replies that nothing had to be changed. A logout from a
+ * target that was never logged in to is an error, however.
  *
- * Error codes of every command: -ENOENT no such object, -EEXIST there already, -EINVAL a value is
- * out of range or malformed, -EBUSY in use (force helps where there is such an argument),
- * -EALREADY a like command runs, -ENOSPC a limit is reached, else what the network or disk said.
+ * Errors common to all commands:
+ * - -ENOENT: no such object
+ * - -EEXIST: the object already exists
+ * - -EINVAL: a value is out of range or malformed
+ * - -EBUSY: the object is in use (overridden by @force, if the command has it)
+ * - -EALREADY: a similar command is in progress
+ * - -ENOSPC: a limit has been reached
+ * Any other code comes from the network or the disk.
  */
 #pragma once
 
@@ -41,91 +48,105 @@ struct secret_key;
 struct store;
 struct system_maps;
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
-/** Asks the cluster's software for cluster id and node id; as corosync_read_ids(). May block. */
+/**
+ * Queries the cluster software for the cluster ID and node ID, like corosync_read_ids(). May block.
+ */
 typedef int (*manager_ids_fn)(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);
 
 #define MANAGER_NEIGHBOURS 2
 
 /**
- * Who manages disks on this machine now, too: for each that harms the maps -EBUSY, and what it does
- * and the remedy in one sentence; the others have code 0. As conflict_neighbours(). May block.
+ * Checks for other programs that manage disks on this host, like conflict_check_services(). The
+ * entry of each program that interferes with the maps gets -EBUSY and one sentence with the problem
+ * and the fix. The other entries have code 0. May block.
  */
 typedef void (*manager_neighbours_fn)(bool beside_multipathd,
 				      struct fault found[MANAGER_NEIGHBOURS]);
 
-/** What the manager needs; all of it outlives the manager. */
+/** The manager's dependencies. All of them must outlive the manager. */
 struct manager_setup {
 	struct sd_event *event;
 	const struct plane_ops *plane_ops;
-	const char *plane_reason; /* one sentence: why this plane; NULL: nothing to say */
+	const char *plane_reason; /* one sentence: why this data plane; or NULL */
 	const struct config *config; /* timers, defaults, claim rules, run_dir */
 	const struct secret_key *secret_key;
 	struct store *store;
 	struct pool *pool;
-	const char *host_name_file; /* the first start takes the host's name from it; NULL: makes one */
-	const char *known_file; /* of the maps that are made at boot; NULL: there is none */
-	const struct system_maps *system_maps; /* NULL: the system is on none */
-	bool early; /* it runs until one with the node's state takes over */
-	manager_ids_fn ask_ids; /* with ids-from=corosync */
-	manager_neighbours_fn ask_neighbours; /* NULL: nobody is looked for */
+	/* source of the initiator name on first start; NULL: generate one */
+	const char *host_name_file;
+	const char *known_file; /* file that lists the boot maps; NULL: none */
+	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
+	/* early-boot instance; runs until the daemon with the stored state takes over */
+	bool early;
+	manager_ids_fn ask_ids; /* used with ids-from=corosync */
+	manager_neighbours_fn ask_neighbours; /* NULL: no conflict check */
 };
 
 /**
- * manager_open - open the plane, load the stored state, start discovery and persistent logins.
+ * manager_open - open the data plane, load the stored state, and start discovery and the persistent
+ * logins.
  *
- * Returns 0 and *out, or a negative errno in @fault. May block (set-up: reads the store).
- * What start-up discovers and logs in to goes on in the loop after this returns.
+ * Returns 0 and sets *@out, or a negative errno in @fault. May block, because it reads the state
+ * database. The discoveries and logins continue in the event loop after it returns.
  */
 int manager_open(const struct manager_setup *setup, struct manager **out, struct fault *fault);
 
 /**
- * manager_close - end everything: logins in progress are dropped, the plane is closed, all
- * objects are freed. No callback is made any more. Sessions are not logged out: a target sees
- * closed connections, and the next start reinstates them with the same ISIDs.
+ * manager_close - abort logins in progress, close the data plane and free all objects. No further
+ * callbacks are made. Sessions are not logged out: the target sees closed connections, and the next
+ * start reinstates the sessions with the same ISIDs.
  */
 void manager_close(struct manager *manager);
 
 /**
- * manager_set_socket_group - members of the group may use the sockets of maps, where there are any.
- * Returns 0, or a negative errno in @fault, about the first one that could not be changed: all others are.
+ * manager_set_socket_group - allow members of group @gid to use the maps' sockets, if the data
+ * plane has any.
+ *
+ * Returns 0, or a negative errno in @fault for the first socket that could not be changed. The
+ * remaining sockets are still changed.
  */
 int manager_set_socket_group(struct manager *manager, uint32_t gid, struct fault *fault);
 
 /**
- * manager_reconfigure - a reload gave a new configuration; the old one may be freed afterwards.
- * Applies to live objects at once: timers of sessions, policies, no-path, verification.
+ * manager_reconfigure - switch to a reloaded configuration. The caller may free the old one
+ * afterwards. Session timers, policies, no-path and verification settings apply to live objects
+ * immediately.
  */
 void manager_reconfigure(struct manager *manager, const struct config *config);
 
 struct manager_reply;
 
 /**
- * manager_fulfil - bring about what the files of the configuration say that there should be: portals,
- * logins, maps. What none of them says any more ends, unless a map that somebody uses has a path through
- * it: that is a part that failed, and tried again by the next call. What commands made stays.
- * Parts: one per change.
+ * manager_apply_config - create the portals, logins and maps that the configuration files declare,
+ * and remove those that they no longer declare.
+ *
+ * An object is not removed while a map that is in use has a path through it. This is reported as a
+ * failed part and retried by the next call. Objects that were created by commands are kept. Reports
+ * one part per change.
  */
 int manager_fulfil(struct manager *manager, const struct manager_reply *reply, struct fault *fault);
 
-/* ---- answers of commands that take time ---- */
+/* ---- replies of asynchronous commands ---- */
 
-/** What one object of a command came to: one target found, one portal logged in, … */
+/** A "part" is the result of a command for one object, such as a discovered target or a login. */
 struct manager_part {
-	const char *object; /* what the part is about: "127.0.0.1:3261", a target name, … */
-	const char *detail; /* what came of it: "session 3, 2 paths", or NULL */
+	const char *object; /* for example "127.0.0.1:3261" or a target name */
+	const char *detail; /* the result, such as "session 3, 2 paths"; or NULL */
 	bool has_session;
 	uint32_t session_id; /* valid if has_session */
-	bool unneeded; /* nothing was changed: it was so already */
-	const struct fault *fault; /* NULL: it worked */
+	bool unneeded; /* the object was already in the requested state */
+	const struct fault *fault; /* NULL: success */
 };
 
 /**
- * Who waits for an answer. Copied by the command. part() is called for each object as it is
- * done (may be NULL), then done() exactly once; @fault is NULL when everything worked, else says
- * what did not (the first failure where several parts failed). Always called later from the
- * loop, never from inside the command. A command that returns an error never calls them.
+ * The callbacks for the reply to a command, which copies this struct. ->part(), which may be NULL,
+ * is called as each object completes. Then ->done() is called exactly once, with NULL on success or
+ * else the first error.
+ *
+ * Both are called later from the event loop, never from within the command function. Neither is
+ * called if the command function returns an error.
  */
 struct manager_reply {
 	void (*part)(void *owner, const struct manager_part *part);
@@ -134,111 +155,134 @@ struct manager_reply {
 };
 
 /**
- * manager_forget - no reply with this @owner is called any more (the client went away). The
- * commands themselves go on.
+ * manager_cancel_replies - cancel all pending replies with this @owner, for a client that has
+ * disconnected. The commands themselves continue.
  */
 void manager_forget(struct manager *manager, const void *owner);
 
 /**
- * manager_on_config - the administrator's files were read. @mistake: in one of them, told, and in the status until
- * there is none (NULL). @counts: what counts instead
+ * manager_on_config - record the result of reading the configuration files.
+ * @error: reported as an event, and shown in the status until a call with NULL clears it
+ * @fallback: text that describes which settings apply instead
  */
 void manager_on_config(struct manager *manager, const struct fault *mistake, const char *counts);
 
 /* ---- login options ---- */
 
 /**
- * Options of a login. Zeroed means: nothing said. Authentication is one unit: a source that sets
- * @has_auth supplies user and secrets too. Pointers are borrowed for the call; secrets are sealed at
- * once.
+ * Options for a login. Zeroed fields are unspecified. The authentication settings belong together:
+ * a source of options that sets ->has_auth also supplies the user and the secrets. Pointers are
+ * borrowed for the duration of the call, and secrets are sealed immediately.
  */
 struct manager_login_options {
 	struct login_values values;
-	bool has_auth; /* else the next source says it */
+	bool has_auth; /* false: use the next source of options */
 	enum store_auth auth;
 	const char *user; /* NULL: the initiator name; 1 .. ISCSI_CHAP_USER_MAX bytes */
 	const struct secret *secret;        /* CHAP and MUTUAL; see pathd/state/secrets.h */
 	const char *target_user;            /* MUTUAL: the name the target must use; NULL: any */
-	const struct secret *target_secret; /* MUTUAL: differs from secret */
-	bool one_way;           /* CHAP: even where the node has a secret that targets must prove */
-	bool amend;             /* what is NULL or false of these stays as the login, portal or target has it */
-	uint32_t sessions;      /* login: per portal, at least; 0 counts as 1; 0 .. 1024 */
-	const char *const *from; /* login: interfaces to leave by, a session each: a name, an address, "all" */
-	size_t from_count;      /* 0: as the routes say; 0 .. 16 */
-	const char *initiator;  /* login, manager_discover(): a name of its own; "": the node's; NULL: as it was */
-	bool persistent;        /* login: write it down first: comes back at every start */
-	bool persistent_only;   /* login: only write it down, do not log in now */
-	const char *file;       /* that says it; NULL: a command does */
-	bool unlisted;          /* login: the portals that are named need not be known as the target's */
-	bool found;             /* login: the portals come from a discovery: nobody has named them */
-	bool transient;         /* portal, static target: not stored, gone at the next start */
-	bool hidden;            /* static target: no portals, only options for when discovery finds it */
+	const struct secret *target_secret; /* MUTUAL: must differ from ->secret */
+	bool one_way;           /* CHAP: stay one-way even if the node has a target secret */
+	/* for NULL or false fields above, keep the current value of the login, portal or target */
+	bool amend;
+	uint32_t sessions;      /* login: minimum per portal, 0 .. 1024; 0 means 1 */
+	/* login: outgoing interfaces (name, address or "all"), one session each */
+	const char *const *from;
+	size_t from_count;      /* 0 .. 16; 0: use the routing table */
+	/* login, manager_discover(): initiator name; "": the node's; NULL: unchanged */
+	const char *initiator;
+	bool persistent;        /* login: store it first, and repeat it at every start */
+	bool persistent_only;   /* login: only store it, do not log in now */
+	const char *file;       /* configuration file that declares it; NULL: a command */
+	bool unlisted;          /* login: accept portals that are not known for the target */
+	bool found;             /* login: the portals come from discovery, not from the user */
+	bool transient;         /* portal, static target: do not store it */
+	bool hidden; /* static target: no portals, only options to use once it is discovered */
 };
 
 /* ---- portals (SendTargets discovery) ---- */
 
 /**
- * manager_portal_add - store a discovery portal, then ask it for its targets.
- * @options: for its discovery logins and, as an instance's options, for the logins to targets
- *           it reports; may be NULL
+ * manager_portal_add - store a discovery portal and run SendTargets discovery on it.
+ * @options: for discovery logins and, as options of the target instances, for logins to the targets
+ *   that the portal reports; may be NULL
  *
- * Parts: one per target found (detail: its portals). When discovery fails the portal stays and
- * the fault says why. -EEXIST when it is there already.
+ * Reports one part per discovered target, with its portals as detail. If discovery fails, the
+ * portal is kept and the reply has the error. Returns -EEXIST if the portal already exists.
  */
 int manager_portal_add(struct manager *manager, const char *portal,
 		       const struct manager_login_options *options,
 		       const struct manager_reply *reply, struct fault *fault);
 
-/** manager_portal_remove - forget a portal and the target instances it found; sessions stay. */
+/**
+ * manager_portal_remove - delete a portal and the target instances that it discovered. Sessions are
+ * kept.
+ */
 int manager_portal_remove(struct manager *manager, const char *portal,
 			  const struct manager_reply *reply, struct fault *fault);
 
-/** manager_portal_refresh - discover again; NULL: all portals. Parts: one per target found. */
+/**
+ * manager_portal_refresh - repeat discovery on @portal, or on all portals if it is NULL. Reports
+ * one part per discovered target.
+ */
 int manager_portal_refresh(struct manager *manager, const char *portal,
 			   const struct manager_reply *reply, struct fault *fault);
 
 /**
- * manager_discover - ask a portal for its targets, and keep nothing: neither portal nor targets.
- * @options: of the discovery's login; may be NULL
+ * manager_discover - run SendTargets discovery without storing the portal or its targets.
+ * @options: for the discovery login; may be NULL
  *
- * Parts: one per address of a target (object: the target's name, detail: ADDRESS:PORT,TAG).
+ * Reports one part per target address (object: the target name, detail: ADDRESS:PORT,TAG).
  */
 int manager_discover(struct manager *manager, const char *portal,
 		     const struct manager_login_options *options,
 		     const struct manager_reply *reply, struct fault *fault);
 
-/* ---- iSNS servers: named as portals are, with port 3205 when left out ---- */
+/* ---- iSNS servers: same syntax as portals, default port 3205 ---- */
 
 /**
- * manager_isns_add - store a server, register this node there and ask for its targets.
- * @file: that says it; NULL: a command does
- * @transient: not stored, gone at the next start
+ * manager_isns_add - store an iSNS server, register this node with it and query its targets.
+ * @file: the configuration file that declares the server; NULL for a command
+ * @transient: do not store the server
  *
- * Parts as of manager_portal_add(). -EEXIST: a portal has this address; -EPERM: the daemon is the early one.
+ * Reports parts like manager_portal_add(). Returns -EEXIST if a portal has this address, or -EPERM
+ * in the early-boot instance.
  */
 int manager_isns_add(struct manager *manager, const char *server, const char *file, bool transient,
 		     const struct manager_reply *reply, struct fault *fault);
 
-/** manager_isns_remove - forget a server and the target instances it found; sessions stay. */
+/**
+ * manager_isns_remove - delete a server and the target instances that it discovered. Sessions are
+ * kept.
+ */
 int manager_isns_remove(struct manager *manager, const char *server, const struct manager_reply *reply,
 			struct fault *fault);
 
-/** manager_isns_refresh - ask again; NULL: all servers. Parts: one per target found. */
+/**
+ * manager_isns_refresh - query @server again, or all servers if it is NULL. Reports one part per
+ * discovered target.
+ */
 int manager_isns_refresh(struct manager *manager, const char *server, const struct manager_reply *reply,
 			 struct fault *fault);
 
 /* ---- targets ---- */
 
 /**
- * manager_target_add - add or replace the static instance of a target: name and portals, without
- * discovery. @portals: ADDRESS[:PORT][,TAG], 1 to 64, none if hidden; the tag is 1 if left out (a target corrects
- * it at login). Options that it had and that are not given stay.
+ * manager_target_add - add or replace the static instance of a target, which defines its name and
+ * portals without discovery.
+ * @portals: 1 to 64 of ADDRESS[:PORT][,TAG], or none for a hidden target. The default tag is 1, and
+ *   the target corrects it at login.
+ *
+ * Existing options that are not given are kept.
  */
 int manager_target_add(struct manager *manager, const char *target, const char *const *portals,
 		       size_t portal_count, const struct manager_login_options *options,
 		       const struct manager_reply *reply, struct fault *fault);
 
-/** manager_target_remove - forget a static target; what discovery found stays (-ENOENT). */
+/**
+ * manager_target_remove - delete the static instance of a target. Discovered instances are kept.
+ * Returns -ENOENT if the target has only those.
+ */
 int manager_target_remove(struct manager *manager, const char *target,
 			  const struct manager_reply *reply, struct fault *fault);
 
@@ -246,49 +290,53 @@ int manager_target_remove(struct manager *manager, const char *target,
 
 /**
  * manager_login - log in to a target.
- * @portals: of the target's; none (@portal_count 0): all of them, one session each
+ * @portals: portals of the target; with @portal_count 0, all of them, with one session each
  * @options: may be NULL
  *
- * Parts: one per portal (detail "session N"; a portal that is logged in already counts as done,
- * detail says so). A session whose first login failed is given up, unless it is persistent:
- * then it is tried again until logout. done() comes when the paths of all new sessions have been
- * probed (or found to be none), so that maps are there when it is called.
+ * Reports one part per portal, with the detail "session N". A portal that is already logged in is a
+ * success, and the detail states this. If the first login fails, a persistent session is retried
+ * until logout and any other session is abandoned. ->done() is called once the paths of all new
+ * sessions, if any, have been probed, so the maps exist by then.
  */
 int manager_login(struct manager *manager, const char *target, const char *const *portals,
 		  size_t portal_count, const struct manager_login_options *options,
 		  const struct manager_reply *reply, struct fault *fault);
 
-/** Which sessions: what is NULL does not limit; at least one is needed unless @all. */
+/** Selects sessions. NULL fields match any session. At least one must be set unless ->all is. */
 struct manager_which {
 	const char *target;
 	const char *portal;
 	bool has_session;
 	uint32_t session_id; /* valid if has_session */
 	bool all;
-	bool spares_users; /* logout: it takes no path at all of a map that has users, or may have some */
+	bool spares_users; /* logout: remove no path at all from a map that is or may be in use */
 };
 
 /**
- * manager_logout - end sessions; their persistent records stay, but they are not tried again
- * before the next start.
- * @force: also where it takes the last usable path of a map that has users (else -EBUSY, and
- *         none of the sessions is logged out; a plane that must be asked for users first makes
- *         this the answer to @reply). Of all sessions only those stay that such a map needs.
- * Parts: one per session.
+ * manager_logout - log out of sessions. Their persistent records are kept, but are not used again
+ * until the next start.
+ * @force: proceed even if a map that is in use loses its last usable path
+ *
+ * Without @force, that case fails with -EBUSY and no session is logged out. If the data plane must
+ * first check for users, the error is delivered through @reply. When all sessions are selected,
+ * only those that such a map needs stay logged in. Reports one part per session.
  */
 int manager_logout(struct manager *manager, const struct manager_which *which, bool force,
 		   const struct manager_reply *reply, struct fault *fault);
 
-/** manager_rescan - REPORT LUNS and probe again; NULL members as in logout. Parts per session. */
+/** manager_rescan - send REPORT LUNS and probe the LUNs again. Reports one part per session. */
 int manager_rescan(struct manager *manager, const struct manager_which *which,
 		   const struct manager_reply *reply, struct fault *fault);
 
-/** manager_session_drop - close the connection and let it reconnect (for tests and repair). */
+/** manager_session_drop - close the connection and let it reconnect, for tests and recovery. */
 int manager_session_drop(struct manager *manager, uint32_t session_id, struct fault *fault);
 
 /**
- * manager_persistent_remove - forget stored logins. @portal NULL: all portals of the target.
- * @from: the interface that they are bound to; "": to none; NULL: any. Sessions stay. Parts: one per record removed.
+ * manager_persistent_remove - delete stored logins. Their sessions are kept.
+ * @portal: NULL for all portals of the target
+ * @from: the interface that the logins are bound to; "": unbound logins; NULL: any
+ *
+ * Reports one part per deleted record.
  */
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
 			      const char *from, const struct manager_reply *reply,
@@ -297,143 +345,174 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 /* ---- paths and maps ---- */
 
 /**
- * manager_path_fail - take a path out of use until reinstate (not stored).
- * @force: also the last usable path of a map that has users, or may have some because the plane
- *         must be asked for them first (else -EBUSY)
+ * manager_path_fail - disable a path until it is reinstated. This is not stored.
+ * @force: proceed even if it is the last usable path of a map that is in use, or that may be in use
+ *   because the data plane has not checked yet. Without it, this fails with -EBUSY.
  */
 int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, struct fault *fault);
 
-/** manager_path_reinstate - undo manager_path_fail(), or end a marginal hold; probes it first. */
+/**
+ * manager_path_reinstate - undo manager_path_fail() or clear the marginal state. The path is probed
+ * before it is used.
+ */
 int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fault *fault);
 
-/** manager_map_rename - another stored name; -EEXIST, -EINVAL ([a-zA-Z0-9._-], 1 .. 127), -EPERM (a file's). */
+/**
+ * manager_map_rename - change the stored name of a map. Returns -EEXIST if the name is taken,
+ * -EINVAL unless it has 1 to 127 characters from [a-zA-Z0-9._-], or -EPERM if a configuration file
+ * sets the name.
+ */
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
 		       const struct manager_reply *reply, struct fault *fault);
 
-/** manager_map_alias - a second name; NULL takes it away. */
+/** manager_map_alias - set a second name for a map, or remove it if @alias is NULL. */
 int manager_map_alias(struct manager *manager, const char *map, const char *alias,
 		      const struct manager_reply *reply, struct fault *fault);
 
 /**
- * manager_map_remove - end a map now; it comes back when a path is probed again (login, rescan).
- * -EBUSY while it has users, unless @force. A plane that can refuse answers later: then the map
- * is as it was before.
+ * manager_map_remove - remove a map. It is created again when a login or rescan probes one of its
+ * paths.
+ *
+ * Fails with -EBUSY while the map is in use, unless @force is set. A data plane that can reject the
+ * removal replies later, and then the map is unchanged.
  */
 int manager_map_remove(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault);
 
-/** manager_reset_stats - the longest I/O of this map, or of each (NULL), is counted anew. 0, or -ENOENT in @fault. */
+/**
+ * manager_reset_stats - reset the longest I/O time of @map, or of all maps if it is NULL. Returns
+ * 0, or -ENOENT in @fault.
+ */
 int manager_reset_stats(struct manager *manager, const char *map, struct fault *fault);
 
 /**
- * manager_map_forget - drop name and settings of a map whose unit is gone for good. -EBUSY while the unit is
- * there. So it is, unless @force, where this node has a key or is kept out, or left a fence open.
+ * manager_map_purge - delete the stored name and settings of a map whose LUN was removed
+ * permanently.
+ *
+ * Fails with -EBUSY while the LUN is present. Without @force, it also does so if this node has a
+ * reservation key on the LUN, is fenced from it, or has a fence pending there.
  */
 int manager_map_forget(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault);
 
-/* ---- single units ---- */
+/* ---- individual LUNs ---- */
 
-/** A unit: a LUN of a target, or what its map is called. */
+/** Identifies a LUN, either by its map or by target and LUN number. */
 struct manager_unit {
-	const char *map; /* name, alias or WWID; NULL: these two: */
+	const char *map; /* name, alias or WWID; NULL: use ->target and ->lun */
 	const char *target;
 	uint32_t lun;
 };
 
 /**
- * manager_unit_attach - bring a unit: its paths through all sessions to its target, its map.
- * @paths: so many must work, 1 .. POLICY_PATHS_MAX; 0: one on each session that is in, or those that do
- *	when the time is over
- * @within_ms: 100 .. 600000
+ * manager_lun_attach - create a LUN's paths on all sessions to its target, and its map.
+ * @paths: the number of usable paths required, 1 .. POLICY_PATHS_MAX. With 0, wait for one on each
+ *   logged-in session, and accept fewer at the timeout.
+ * @within_ms: the timeout, 100 .. 600000
  *
- * Done when the map can be opened. -ETIMEDOUT, and why: nothing is attached that was not before.
- * -ENOTCONN: nobody is logged in to the target. -ECANCELED: a detach came after it. Like a detach it waits for the
- * unit's detaches that came before; -EALREADY: they took all its time.
+ * Completes when the map can be opened. Like a detach, it first waits for earlier detaches of the
+ * LUN. Errors:
+ * - -ETIMEDOUT: timed out, with the reason in the text; nothing new stays attached
+ * - -ENOTCONN: no session to the target is logged in
+ * - -ECANCELED: a later detach cancelled it
+ * - -EALREADY: the timeout expired while waiting for earlier detaches
  */
 int manager_unit_attach(struct manager *manager, const struct manager_unit *unit, uint32_t paths,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
- * manager_unit_detach - flush a unit, end its map, paths and disks, and keep it away until it is attached
- * again.
- * @force: also while somebody uses it: his I/O fails
+ * manager_lun_detach - flush a LUN's cache, remove its map, paths and disks, and ignore the LUN
+ * until it is attached again.
+ * @force: proceed even if the LUN is in use, which fails its I/O
  *
- * One part; its detail says what could not be flushed. -EBUSY: in use, and all is as before. -ETIMEDOUT: it is
- * detached, but the kernel has not ended all of its disks yet. -ENOTCONN: nothing is known of the target.
+ * Reports one part, whose detail describes any flush error. Errors:
+ * - -EBUSY: the LUN is in use, and nothing was changed
+ * - -ETIMEDOUT: the LUN is detached, but the kernel has not removed all of its disks yet
+ * - -ENOTCONN: nothing is known about the target
  */
 int manager_unit_detach(struct manager *manager, const struct manager_unit *unit, bool force,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
-/** manager_unit_map - the WWID of an attached unit's map; valid during this turn. NULL: it has none. */
+/**
+ * manager_lun_map - return the WWID of an attached LUN's map, or NULL if it has none. The string is
+ * valid during this event loop iteration.
+ */
 const char *manager_unit_map(struct manager *manager, const struct manager_unit *unit,
 			     struct fault *fault);
 
 /**
- * manager_policy_set - how a map chooses: live, then for every start after. Policies of vendors and
- * products and the daemon's default are pathd.conf's.
- * @policy: name, alias or number; NULL: as it is (settings only)
- * @settings: a path that is not named goes back to unset, weight 0
+ * manager_policy_set - set a map's path selection policy, apply it and store it. Vendor, product
+ * and default policies can be set only in pathd.conf.
+ * @policy: name, alias or number; NULL keeps the policy and changes only the settings
+ * @settings: per-path settings; a path that is not listed is reset to unset with weight 0
  */
 int manager_policy_set(struct manager *manager, const char *map, const char *policy,
 		       const struct policy_path_setting *settings, size_t setting_count,
 		       const struct manager_reply *reply, struct fault *fault);
 
-/** manager_policy_reset - drop what was set for the map; pathd.conf counts again. */
+/** manager_policy_reset - delete the map's stored policy, so that pathd.conf applies again. */
 int manager_policy_reset(struct manager *manager, const char *map,
 			 const struct manager_reply *reply, struct fault *fault);
 
-/** Stored settings of maps that live longer than pathd.conf's: failback and no-path. */
+/** Stored failback and no-path settings of a map, which override those in pathd.conf. */
 struct manager_map_options {
-	const enum policy_failback *failback; /* NULL: leave */
-	const enum plane_no_path *no_path;    /* NULL: leave, or with */
-	bool no_path_auto;                    /* this as pathd.conf says */
+	const enum policy_failback *failback; /* NULL: unchanged */
+	const enum plane_no_path *no_path;    /* NULL: unchanged, unless ->no_path_auto */
+	bool no_path_auto;                    /* revert no-path to pathd.conf */
 	uint32_t no_path_timeout_ms;          /* with PLANE_NO_PATH_TIMEOUT; 1 .. 86400000 */
-	const bool *queueing; /* alone, and not stored. False: as PLANE_NO_PATH_FAIL until the map is removed */
+	/*
+	 * Must be the only option, and is not stored. False acts like PLANE_NO_PATH_FAIL until the
+	 * map is removed.
+	 */
+	const bool *queueing;
 };
 
-/** manager_map_set - change options of one map, live and stored. */
+/** manager_map_set - change options of one map, apply them and store them. */
 int manager_map_set(struct manager *manager, const char *map,
 		    const struct manager_map_options *options, const struct manager_reply *reply,
 		    struct fault *fault);
 
 /**
- * manager_map_switch - have the map's unit make a port group optimized; answers when it reports that.
- * @path_id: a path of that group; NULL: the preferred group
+ * manager_map_switch - ask the map's LUN to make a target port group active/optimized, and reply
+ * once the LUN reports that state.
+ * @path_id: a path in that group; NULL: the preferred group
  *
- * Returns 0, or -ENOENT, -EOPNOTSUPP (no explicit ALUA), -EACCES (its reservation keeps this node out),
- * -EALREADY, -EINVAL (no such group), -ENOTCONN (no path to it works), -ENOMEM.
+ * Returns 0, -ENOENT, -EOPNOTSUPP (no explicit ALUA), -EACCES (a reservation excludes this node),
+ * -EALREADY, -EINVAL (no such group), -ENOTCONN (no working path to the group) or -ENOMEM.
  */
 int manager_map_switch(struct manager *manager, const char *map, const uint32_t *path_id,
 		       const struct manager_reply *reply, struct fault *fault);
 
 /* ---- the node ---- */
 
-/** manager_node_name - the initiator name; valid until it is set anew. */
+/** manager_node_name - return the initiator name. The string is valid until the name is changed. */
 const char *manager_node_name(const struct manager *manager);
 
 enum manager_name_source {
 	MANAGER_NAME_CONFIGURED, /* pathd.conf */
-	MANAGER_NAME_STORED,     /* the first start's, or manager_node_set_name()'s */
+	MANAGER_NAME_STORED,     /* from the first start or manager_node_set_name() */
 };
 
 enum manager_name_source manager_node_name_source(const struct manager *manager);
 
 /**
- * manager_node_set_name - for logins from now on; checked and folded; stored. Sessions that are there
- * have the old name until they log in again. -EPERM when pathd.conf sets the name.
+ * manager_node_set_name - validate, case-fold and store the initiator name for future logins.
+ * Existing sessions keep the old name until they log in again. Returns -EPERM if pathd.conf sets
+ * the name.
  */
 int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault);
 
-/** Stored CHAP credentials that count where a login, portal or target has none of its own. */
+/** Stored CHAP credentials that apply if a login, portal or target has no credentials. */
 struct manager_chap_default {
 	const char *target; /* for this target only; NULL: for all */
-	bool incoming;      /* false: we prove ourselves; true: what targets must prove to us */
+	bool incoming;      /* false: authenticates the initiator; true: the target */
 	const char *user;   /* NULL: the initiator name (outgoing), any (incoming) */
 	const struct secret *secret; /* NULL: remove the entry */
 };
 
-/** manager_node_set_chap - for logins from now on; stored sealed. */
+/**
+ * manager_node_set_chap - set default CHAP credentials for future logins. They are stored sealed.
+ */
 int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
 			  const struct manager_reply *reply, struct fault *fault);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Words for the states that people see. */
+/* User-visible names of the states in views.h. */
 #include "views.h"
 
 const char *manager_portal_state_name(enum manager_portal_state state)

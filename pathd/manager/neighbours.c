@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Programs that manage disks, too, and came after the daemon: a thread looks for them, and what they do
- * to the maps is told. They end a map's queueing without a word of the kernel; so all maps are read
- * again in that time, some at each look, and the plane puts right what is not as published.
+ * Detects other programs that manage disks and were started after pathd. A worker thread checks for
+ * them, and each conflict is reported as an event.
+ *
+ * Such a program can disable queueing on a map without any notification from the kernel. Therefore
+ * all maps are reread during each check period, a fraction at a time, and the data plane corrects
+ * any difference from the published state.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -13,24 +16,24 @@
 #include "pathd/state/pool.h"
 #include "timer.h"
 
-#define LOOK_MS 5000 /* our limit: for a part of the maps, */
-#define PARTS 10     /* and at each tenth look for the neighbours: all within a minute */
+#define LOOK_MS 5000 /* our limit: interval between two batches of maps */
+#define PARTS 10     /* batches per conflict check: a full cycle takes under a minute */
 
-/* Owned by the pool's job: the machine may hold up a thread that reads of its processes. */
+/* Owned by the pool job, because reading process information can block the thread. */
 struct question {
 	struct pool_job job;
 	manager_neighbours_fn ask;
 	bool beside_multipathd;
-	struct neighbours *neighbours; /* NULL: nobody waits any more */
+	struct neighbours *neighbours; /* NULL: the monitor has been freed */
 	struct fault found[MANAGER_NEIGHBOURS];
 };
 
 struct neighbours {
 	struct manager *manager;
 	sd_event_source *timer;
-	struct question *question; /* on its way; or NULL */
+	struct question *question; /* in progress, or NULL */
 	unsigned int looks;
-	uint32_t last_map_id; /* of those that were looked at */
+	uint32_t last_map_id; /* the last map of the previous batch */
 	struct fault found[MANAGER_NEIGHBOURS];
 };
 
@@ -46,7 +49,7 @@ static void take_answer(struct neighbours *neighbours, const struct question *qu
 	for (size_t i = 0; i < MANAGER_NEIGHBOURS; i++) {
 		const struct fault *found = &question->found[i];
 
-		/* Its text may have the number of a process. */
+		/* Compare only the codes, because the text may contain a PID. */
 		if (found->code < 0 && neighbours->found[i].code == 0)
 			events_tell(neighbours->manager->events, EVENT_NEIGHBOUR,
 				    &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
@@ -83,7 +86,7 @@ static void ask(struct neighbours *neighbours)
 	pool_submit(setup->pool, &question->job);
 }
 
-/* The next ones; the list has them in the order of their numbers. */
+/* Rereads the next batch of maps. The list is sorted by map ID. */
 static void look_at_maps(struct neighbours *neighbours)
 {
 	struct manager *manager = neighbours->manager;
@@ -95,7 +98,7 @@ static void look_at_maps(struct neighbours *neighbours)
 	list_for_each(map, &manager->maps, node)
 		left++;
 	left = (left + PARTS - 1) / PARTS;
-	neighbours->last_map_id = 0; /* unless some are left, from the beginning next time */
+	neighbours->last_map_id = 0; /* start over next time, unless maps remain */
 	list_for_each(map, &manager->maps, node) {
 		if (map->id <= after || !map->published)
 			continue;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The manager itself: all that there is one of. */
+/* struct manager and its parts: the state that exists once per daemon. */
 #pragma once
 
 #include "events.h"
@@ -15,40 +15,44 @@ struct known_writer;
 struct neighbours;
 
 struct manager_node {
-	uint64_t key; /* of this node's registrations; 0: it has no ids */
-	char boot[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's id of this boot */
-	struct manager_node_ids ids; /* of reservation keys */
-	struct corosync_watch *corosync; /* NULL: the ids do not come from there */
+	uint64_t key; /* this node's reservation key; 0: it has no IDs */
+	char boot[DSM_RESERVATION_BOOT_SIZE]; /* the kernel's boot ID */
+	struct manager_node_ids ids; /* the IDs that form the reservation key */
+	struct corosync_watch *corosync; /* NULL: the IDs are not from corosync */
 	char name[ISCSI_NAME_SIZE];
 	enum manager_name_source source;
 	struct store_node stored;
-	struct kept_name *names; /* of today and before, see node_keep_name() */
-	struct store_node planned; /* the same with what is on its way to disk: so many */
-	unsigned int changing;     /* changes, in their order */
-	struct secret_sealed discovery_secret; /* of pathd.conf; length 0: none */
-	struct secret_sealed target_secret;    /* of pathd.conf; length 0: none */
-	struct secret_sealed secret_before;    /* what that was when a daemon ran last; at a start only */
-	struct secrets_job *reading;           /* of both, after a reload; or NULL */
+	struct kept_name *names; /* current and former names; see node_keep_name() */
+	struct store_node planned; /* ->stored with the pending changes applied */
+	unsigned int changing;     /* number of changes being stored, in order */
+	struct secret_sealed discovery_secret; /* from pathd.conf; length 0: none */
+	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
+	/* ->target_secret of the previous run; set only during startup */
+	struct secret_sealed secret_before;
+	struct secrets_job *reading;           /* rereads both secrets after a reload; or NULL */
 };
 
-/** What was in the plane before: until all of it is settled, its maps stay as they are. */
+/**
+ * State of the adoption of sessions that existed in the data plane at startup. Pre-existing maps
+ * keep their tables until it completes.
+ */
 struct adoption {
 	bool running;
-	unsigned int placed;    /* the manager's, when the timer looked last */
-	bool late;              /* it is waited for no more */
-	sd_event_source *timer; /* does not wait for ever */
+	unsigned int placed;    /* manager->placed at the last timer run */
+	bool late;              /* timed out */
+	sd_event_source *timer; /* limits the wait */
 };
 
-/** New maps that wait for their neighbours; see gather.c. */
+/** New maps whose creation is delayed until their other paths arrive; see maps/gather.c. */
 struct gathering {
 	struct list maps;
-	unsigned int placed; /* the manager's, when the timer looked last */
-	bool begun;          /* there are more units than are looked at in one go, */
-	bool over;           /* but they are not waited for any more */
+	unsigned int placed; /* manager->placed at the last timer run */
+	bool begun;          /* more LUNs need probing than are probed concurrently */
+	bool over;           /* the wait for those LUNs has timed out */
 	sd_event_source *timer;
 };
 
-/** Names are a prefix and the lowest free number; those below ->next are taken. */
+/** Map names are a prefix plus the lowest free number. All numbers below ->next are in use. */
 struct map_numbers {
 	char prefix[32];
 	unsigned int next;
@@ -64,43 +68,57 @@ struct manager {
 	struct events *events;
 	struct admission *admission;
 	struct adoption adoption;
-	unsigned int adopting; /* nexuses that were there before and are not settled yet */
+	unsigned int adopting; /* adopted nexuses that have not settled yet */
 	struct gathering gathering;
-	struct neighbours *neighbours; /* NULL: nobody is looked for */
-	unsigned int placed;     /* paths that have come to maps, and got their key */
-	sd_event_source *settle; /* reconciles maps and answers commands */
-	sd_event_source *trim;   /* gives memory back after many bring-ups */
-	unsigned int bring_ups;  /* since it did so */
-	sd_event_source *copy;   /* renews the copy of the state database */
+	struct neighbours *neighbours; /* the conflict monitor; NULL: disabled */
+	unsigned int placed;     /* progress counter: paths added to a map or given their key */
+	sd_event_source *settle; /* reconciles maps and replies to commands */
+	sd_event_source *trim;   /* timer for malloc_trim() */
+	unsigned int bring_ups;  /* session initializations since the last trim */
+	sd_event_source *copy;   /* timer for the state database backup */
 	struct list commands;
 	struct list portals;
-	struct list answers; /* struct portal_answer: being taken over */
-	struct list questions; /* struct question: to portals that are not kept */
+	struct list answers; /* struct portal_answer: discovery results being applied */
+	struct list questions; /* struct question: one-shot discoveries */
 	struct list pings;
 	struct list ipsec_portals;
-	struct pool *ipsec_pool; /* asks the kernel for them, beside name servers that hang; made for the first */
-	bool ipsec_changing; /* a command adds or removes one */
+	/*
+	 * queries the kernel's IPsec policies, independently of hung name lookups; created on first
+	 * use
+	 */
+	struct pool *ipsec_pool;
+	bool ipsec_changing; /* a command is adding or removing an IPsec portal */
 	struct list isns_runs; /* connections to iSNS servers; some outlive their portal */
 	struct list targets;
 	struct hash targets_by_name;
 	struct hash shared_options;
 	struct list login_records;
-	struct list login_changes; /* on their way to disk */
-	uint64_t login_failures[CAUSE_ROWS_MAX]; /* by rows of the table of causes */
+	struct list login_changes; /* being written to the state database */
+	uint64_t login_failures[CAUSE_ROWS_MAX]; /* indexed by row of the cause table */
 	struct list nexuses;
 	struct list absent_nexuses;
-	struct nexus **by_id; /* PLANE_SESSIONS_MAX of them */
-	struct list sessions; /* the nexuses that are iSCSI's */
-	struct list probed_paths;    /* what sessions hear of at the end of this turn: */
-	struct list settled_nexuses; /* maps do not call them */
+	struct nexus **by_id; /* PLANE_SESSIONS_MAX entries */
+	struct list sessions; /* the iSCSI nexuses */
+	/*
+	 * maps/ does not call sessions/. These two lists queue its notifications until the end of
+	 * the event loop iteration.
+	 */
+	struct list probed_paths;
+	struct list settled_nexuses;
 	struct list maps;
 	struct hash maps_by_id;
 	struct hash maps_by_unit;
-	struct hash waiting_by_unit; /* paths of units that become maps with a second path */
+	/* paths of LUNs that get a map only once they have a second path */
+	struct hash waiting_by_unit;
 	struct list dirty_maps;
-	struct list awaited_maps; /* whose devices may not be there yet */
-	sd_event_source *calm_timer; /* after silence was waited out; made when first needed */
-	sd_event_source *devices_timer; /* looks for them while a command waits; made when first needed */
+	struct list awaited_maps; /* maps whose devices may not exist yet */
+	/*
+	 * shortens extended timeouts after a quiet period (sessions/silence.c); created on first
+	 * use
+	 */
+	sd_event_source *calm_timer;
+	/* polls ->awaited_maps while a command waits; created on first use */
+	sd_event_source *devices_timer;
 	struct list refusals;
 	struct list map_records;
 	struct hash records_by_wwid;
@@ -108,32 +126,34 @@ struct manager {
 	struct hash records_by_alias;
 	struct hash records_by_shown;
 	struct map_numbers map_numbers;
-	struct list known; /* maps that are made at boot; see maps/known.c */
+	struct list known; /* maps that are created at boot; see maps/known.c */
 	struct hash known_by_wwid;
-	struct known_writer *known_writer; /* NULL: their file is not being written */
+	struct known_writer *known_writer; /* NULL: the boot maps file is not being written */
 	struct list unit_records;
 	struct hash unit_records_by_lun;
-	uint64_t inquiries; /* who a unit is, of attaches and flushes: the number of the last one */
-	struct list unit_attaches; /* commands that bring a unit, */
-	struct list unit_detaches; /* or end one */
+	uint64_t inquiries; /* sequence number of the last WWID check for an attach or flush */
+	struct list unit_attaches; /* attach commands in progress */
+	struct list unit_detaches; /* detach commands in progress */
 	struct list ended_units;
-	struct list logouts; /* that wait for users of maps to go */
-	struct list wish_steps; /* commands on behalf of files */
-	char config_mistake[FAULT_TEXT_MAX]; /* in the administrator's files; "": none */
-	struct list removed; /* names; see removed.h */
+	struct list logouts; /* logouts that wait for maps to be closed */
+	struct list wish_steps; /* commands that apply the configuration files */
+	char config_mistake[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */
+	struct list removed; /* recently removed names; see removed.h */
 	size_t removed_count;
 	struct list proofs;
-	unsigned int proofs_recalled; /* of these, for writes of an earlier daemon: maps wait */
-	sd_event_source *unasked_timer; /* until reinstate-timeout after the start that has found those; or NULL */
+	unsigned int proofs_recalled; /* drains for crash recovery, which maps wait for */
+	/* reinstate-timeout for LUNs that crash recovery cannot query; or NULL */
+	sd_event_source *unasked_timer;
 	struct list tasks;
-	struct list scsi_passes; /* commands from above that are out */
-	struct dsm_path_config path_config; /* of paths that have no map */
-	bool doubted; /* some nexus is */
-	unsigned int records_pending; /* maps whose record is on its way to disk */
+	struct list scsi_passes; /* outstanding SCSI passthrough commands */
+	struct dsm_path_config path_config; /* for paths that have no map */
+	bool doubted; /* some nexus needs its LUNs revalidated */
+	unsigned int records_pending; /* maps whose record is being stored */
 	bool closing;
 	uint32_t last_session_id;
-	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* by sessions, since the start; a bit for each */
-	uint8_t ids_promised[PLANE_SESSIONS_MAX / 8]; /* sessions had them before the start */
+	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* bitmap of session IDs used since startup */
+	/* bitmap of IDs that sessions had in an earlier run */
+	uint8_t ids_promised[PLANE_SESSIONS_MAX / 8];
 	uint32_t last_nexus;
 	uint32_t last_target;
 	uint32_t last_portal;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the plane tells, and whose business it is. */
+/* Dispatches events from the data plane to the affected session, path or map. */
 #include "sessions/sessions.h"
 
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-#define PORT_SCAN_PAUSE_MS 10     /* units of one port come and go together */
+#define PORT_SCAN_PAUSE_MS 10     /* the LUNs of a port appear and disappear together */
 #define SESSION_SCAN_PAUSE_MS 1000
-#define FULL_TOLD_MS 60000        /* our limit: between two events about clients of one map */
+#define FULL_TOLD_MS 60000 /* our limit: minimum interval between client limit events of a map */
 
 /* ---- sessions ---- */
 
@@ -55,7 +55,10 @@ static void on_nexus_found(void *owner, const struct plane_found *found)
 		scsi_port_new(owner, found);
 }
 
-/* Somebody else's doing: what we find ourselves while a session comes up is no news. */
+/*
+ * The session's set of disks has changed. This matters only if another program caused it, so ignore
+ * the disks that pathd's own scan finds while the session comes up.
+ */
 static void on_nexus_luns(void *owner, uint32_t session_id)
 {
 	struct nexus *nexus = nexus_by_id(owner, session_id);
@@ -91,7 +94,10 @@ static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint
 				     rule->action == DSM_ACTION_LUN_GONE);
 }
 
-/* As if a command of the map had met it; the kernel sends the command again by itself. */
+/*
+ * Handles the unit attention as if it were the response to the map's I/O. The kernel retries the
+ * command itself.
+ */
 static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, uint8_t asc,
 			      uint8_t ascq)
 {
@@ -142,7 +148,7 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 	}
 }
 
-/* Clients that try again and again make one event a minute. */
+/* Clients that keep retrying cause only one event per minute. */
 static void on_map_full(void *owner, uint32_t map_id, const char *why)
 {
 	struct map *map = map_by_id(owner, map_id);
@@ -202,7 +208,7 @@ static void on_map_gone(void *owner, uint32_t map_id)
 	logout_on_map(map, NULL);
 }
 
-/* Whoever disabled queueing meant the map that has ended. */
+/* A request to disable queueing applied only to the device that has now been removed. */
 static void on_map_vanished(void *owner, uint32_t map_id)
 {
 	struct map *map = map_by_id(owner, map_id);

@@ -10,7 +10,7 @@
 #include "command.h"
 #include "internal.h"
 
-#define REMOVED_MAX 256 /* our limit: then the oldest is forgotten */
+#define REMOVED_MAX 256 /* our limit: beyond it, the oldest name is dropped */
 
 struct removed {
 	struct list node; /* in manager->removed */
@@ -43,7 +43,7 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 		forget(manager, removed);
 	removed = malloc(sizeof(*removed) + strlen(name) + 1);
 	if (!removed)
-		return; /* to remove it again is an error then */
+		return; /* removing the name again will then be an error */
 	removed->noun = noun;
 	strcpy(removed->name, name);
 	list_append(&manager->removed, &removed->node);

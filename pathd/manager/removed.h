@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Names that were removed while this daemon ran. To remove one of them again changes nothing, and is no
- * error; any other that is not there may be mistyped, and whoever named it hears what there is.
+ * Remembers the names of objects that were removed since the daemon started. Removing such an
+ * object again succeeds without a change. Any other unknown name may be a typo, so it causes an
+ * error that lists the existing names.
  */
 #pragma once
 
@@ -11,22 +12,24 @@
 #include "pathd/cause.h"
 #include "manager.h"
 
-/** removed_note - @noun: "portal", "map", …; static */
+/** removed_note - record that @name was removed. @noun is a static string: "portal", "map", … */
 void removed_note(struct manager *manager, const char *noun, const char *name);
 bool removed_before(const struct manager *manager, const char *noun, const char *name);
 void removed_free(struct manager *manager);
 
-/** What there is instead. */
+/** A list of the existing names, for an error message. */
 struct removed_others {
 	char text[180];
-	size_t left_out; /* had no room */
+	size_t left_out; /* names that did not fit */
 };
 
 void removed_offer(struct removed_others *others, const char *name);
 
 /**
- * removed_answer - a command is to remove @name, which is not there. Returns 0 where it was removed
- * before, and @reply hears that nothing changed; else -ENOENT, and @fault tells the others.
+ * removed_reply - handle a command to remove @name, which does not exist.
+ *
+ * If it was removed earlier, returns 0 and reports through @reply that nothing changed. Otherwise
+ * returns -ENOENT, and @fault lists @others.
  */
 int removed_answer(struct manager *manager, const struct manager_reply *reply, const char *noun,
 		   const char *name, const struct removed_others *others, enum cause cause,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Persistent reservations of maps: what control and the start-up ask of the manager. As manager.h:
- * in the loop thread, never blocking; commands answer through struct manager_reply.
+ * The manager's interface to persistent reservations on maps, for control/ and startup. As in
+ * manager.h, all functions run in the main event loop and never block, and commands reply through
+ * struct manager_reply.
  */
 #pragma once
 
@@ -10,9 +11,9 @@
 
 #include "manager.h"
 
-/** Where cluster id and node id come from. */
+/** The source of the cluster ID and node ID. */
 enum manager_ids_source {
-	MANAGER_IDS_NONE,       /* at least one is missing: there is no key */
+	MANAGER_IDS_NONE,       /* at least one ID is missing, so there is no key */
 	MANAGER_IDS_CONFIGURED, /* pathd.conf */
 	MANAGER_IDS_STORED,     /* manager_node_set_ids() */
 	MANAGER_IDS_COROSYNC,
@@ -26,7 +27,7 @@ struct manager_node_ids {
 
 void manager_node_ids(const struct manager *manager, struct manager_node_ids *out);
 
-/** The key that they make; 0 while one is missing. */
+/** Returns the reservation key for @ids, or 0 if either ID is missing. */
 static inline uint64_t manager_ids_key(const struct manager_node_ids *ids)
 {
 	return ids->cluster_id != 0 && ids->node_id != 0 ?
@@ -35,27 +36,36 @@ static inline uint64_t manager_ids_key(const struct manager_node_ids *ids)
 }
 
 /**
- * manager_node_set_ids - stored; 0 leaves one as it is. Maps that have joined keep their key until
- * rekey. -EPERM when pathd.conf sets it, or corosync.
+ * manager_node_set_ids - store the IDs. A value of 0 leaves that ID unchanged. Maps that have
+ * already joined keep their key until a rekey. Returns -EPERM if the ID comes from pathd.conf or
+ * corosync.
  */
 int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
 			 const struct manager_reply *reply, struct fault *fault);
 
 struct manager_reservation_order {
-	const char *map; /* name, alias or WWID; NULL: all protected maps */
+	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
 	struct dsm_reservation_order order;
-	const char *who; /* gives it, for the log; NULL: not known */
-	uint64_t ordered_us; /* since 1970: an open fence of then is carried out; 0: a new order */
+	const char *who; /* the requester, for the log; NULL: unknown */
+	/*
+	 * resumes the pending fence that was requested at this time (since 1970); 0: a new request
+	 */
+	uint64_t ordered_us;
 };
 
 /**
- * manager_reservation_change - carry out @order on one map, or on one after the other; a fence that
- * was lost on one (-ENOKEY, -EKEYREVOKED) is not tried on the rest. Of all maps those of others are
- * passed by, by a fence also those that this node is not in: their parts say so, and are no failures.
- * A fence is complete without units that may be missing, and are: it is carried out when they are back.
+ * manager_reservation_change - execute @order on one map, or on all protected maps in sequence.
  *
- * Parts: one per map, faults as in dsm-reservation.h. Errors at once: -ENOENT no such map, or no
- * protected map at all; -EOPNOTSUPP reservations are not in use; -EALREADY an order runs there.
+ * If this node loses a fence race on one map (-ENOKEY, -EKEYREVOKED), the remaining maps are not
+ * tried. A request for all maps skips those with foreign keys, and a fence also skips those on
+ * which this node is not registered. Their parts report this and are not failures. A fence
+ * completes without absent LUNs that are configured as may-be-missing, and is executed on them when
+ * they return.
+ *
+ * Reports one part per map, with the errors of dsm-reservation.h. Immediate errors:
+ * - -ENOENT: no such map, or no protected map at all
+ * - -EOPNOTSUPP: reservations are not in use
+ * - -EALREADY: a request is already running on the map
  */
 int manager_reservation_change(struct manager *manager,
 			       const struct manager_reservation_order *order,
@@ -64,15 +74,18 @@ int manager_reservation_change(struct manager *manager,
 struct store_fence;
 
 /**
- * What is kept of fences, in the order in which units were first seen. @map: name, alias or WWID, also
- * of one that is not there now; NULL: all. False: there never was such a map.
+ * manager_visit_fences - call @visit for each stored fence, in the order in which the LUNs were
+ * first seen.
+ * @map: name, alias or WWID, possibly of an absent map; NULL: all maps
+ *
+ * Returns false if @map never existed.
  */
 bool manager_visit_fences(struct manager *manager, const char *map,
 			  void (*visit)(void *owner, const char *map,
 					const struct store_fence *fence),
 			  void *owner);
 
-/** Registrations with one key. */
+/** A key and the number of its registrations. */
 struct manager_reservation_key {
 	uint64_t key;
 	uint32_t registrations;

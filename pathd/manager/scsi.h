@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* SCSI commands from above to a map or a LUN. As manager.h: in the loop thread, never blocking. */
+/*
+ * SCSI passthrough from clients to a map or a LUN. As in manager.h, this runs in the main event
+ * loop and never blocks.
+ */
 #pragma once
 
 #include "manager.h"
 #include "pathd/scsi-cdb.h"
 
-#define MANAGER_SCSI_DATA_MAX 16384 /* our limit: an answer is one message */
+#define MANAGER_SCSI_DATA_MAX 16384 /* our limit: a reply must fit in one message */
 
 struct manager_scsi_command {
-	const char *map; /* name, alias or WWID; NULL: these two, for questions only: */
+	/* name, alias or WWID; NULL: use ->session_id and ->lun, for query commands only */
+	const char *map;
 	uint32_t session_id;
-	uint32_t lun;    /* the number that people use */
-	bool reset;      /* no CDB: LOGICAL UNIT RESET */
+	uint32_t lun;    /* the LUN number as shown to users */
+	bool reset;      /* send LOGICAL UNIT RESET instead of a CDB */
 	uint8_t cdb[SCSI_CDB_SIZE];
 	size_t cdb_length;
 	const uint8_t *data_out; /* copied */
-	size_t data_out_length;  /* 0 .. MANAGER_SCSI_DATA_MAX; 0: data come in */
+	size_t data_out_length;  /* 0 .. MANAGER_SCSI_DATA_MAX; 0: a data-in command */
 	size_t data_in_length;   /* 0 .. MANAGER_SCSI_DATA_MAX */
-	bool force; /* also what does not only read */
+	bool force; /* allow commands that may modify the LUN */
 };
 
 struct manager_scsi_answer {
@@ -28,19 +32,23 @@ struct manager_scsi_answer {
 	size_t data_length;
 };
 
-/** @fault: there is no answer. Else @answer, valid during the call. */
+/** @fault is set if there was no response. Otherwise @answer is valid during the call. */
 typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_answer *answer,
 				const struct fault *fault);
 
 /**
- * manager_scsi - execute a command; @done is called once, perhaps before this returns.
+ * manager_scsi - execute a SCSI command. @done is called once, possibly before this returns.
  *
- * With reservation=scsi2, RESERVE, RELEASE and a reset are made of persistent reservations; no map
- * that pathd protects lets PERSISTENT RESERVE through.
- * A LUN of a session need have no path, and gets none by this.
- * Returns 0; or -ENOENT no such map or session, -EINVAL a length or no question,
- * -EBUSY it may change something, and @force
- * is not given, -ENOTCONN no path, -ENOMEM. Then @done is not called.
+ * With reservation=scsi2, RESERVE, RELEASE and resets are emulated with persistent reservations.
+ * PERSISTENT RESERVE commands are never passed through to a map that pathd protects. A LUN that is
+ * addressed by session needs no path, and none is created for it.
+ *
+ * Returns 0, or one of these errors without calling @done:
+ * - -ENOENT: no such map or session
+ * - -EINVAL: an invalid length, or a command other than a query to a session's LUN
+ * - -EBUSY: the command may modify the LUN and ->force is not set
+ * - -ENOTCONN: no path
+ * - -ENOMEM
  */
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,
 		 manager_scsi_fn done, void *owner, struct fault *fault);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What maps and sessions ask of the manager: the time, a turn of the loop, the store. It calls neither. */
+/*
+ * Services that the manager provides to maps/ and sessions/: the time, deferred work and the state
+ * database. This file calls neither of them.
+ */
 #include "internal.h"
 
 #include <stdio.h>
@@ -7,9 +10,10 @@
 #include "pathd/log.h"
 #include "timer.h"
 
-#define TRIM_BRING_UPS 32  /* so many are worth it */
-#define TRIM_QUIET_MS 1000 /* after the last of them */
-#define COPY_AFTER_MS 600000 /* our limit: a change that ends us at each start is not copied */
+#define TRIM_BRING_UPS 32  /* session initializations that make a trim worthwhile */
+#define TRIM_QUIET_MS 1000 /* delay after the last of them */
+/* Our limit. The delay keeps a change that crashes the daemon at every start out of the backup. */
+#define COPY_AFTER_MS 600000
 
 uint64_t manager_now_ms(struct manager *manager)
 {
@@ -23,8 +27,8 @@ void manager_settle_soon(struct manager *manager)
 }
 
 /*
- * A login and the probes of its units take 60 KiB for a moment. After a thousand of them the heap
- * is as big as the busiest moment was, full of holes; the C library gives back what is asked back.
+ * A login and the probes of its LUNs briefly need 60 KiB. After a thousand of them, the heap is
+ * fragmented and stays at its peak size until malloc_trim() returns the free pages.
  */
 void manager_trim_later(struct manager *manager)
 {
@@ -42,7 +46,7 @@ void manager_on_config(struct manager *manager, const struct fault *mistake, con
 			    "%s; %s", mistake->text, counts);
 }
 
-/* ---- the store ---- */
+/* ---- state database ---- */
 
 void manager_copy_later(struct manager *manager)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One-shot timers of the loop on the monotonic clock, made once and set as often as needed. */
+/*
+ * One-shot event loop timers on the monotonic clock. A timer is created once and can be set
+ * repeatedly.
+ */
 #pragma once
 
 #include <errno.h>
@@ -9,7 +12,7 @@
 
 #include "base/fault.h"
 
-/** The loop's idea of now: read once per wake-up. */
+/** Returns the event loop's cached time, which is read once per wake-up. */
 static inline uint64_t loop_now_us(struct sd_event *event)
 {
 	uint64_t now_us = 0;
@@ -23,7 +26,7 @@ static inline uint64_t loop_now_ms(struct sd_event *event)
 	return loop_now_us(event) / 1000;
 }
 
-/** Microseconds since 1970 for people's eyes. */
+/** Returns microseconds since 1970, for display. */
 static inline uint64_t wall_clock_us(void)
 {
 	struct timespec now;
@@ -34,7 +37,10 @@ static inline uint64_t wall_clock_us(void)
 
 #define TIMER_ACCURACY_US 500
 
-/** timer_new - a timer that is not set. Returns 0 and *out, or -ENOMEM's kin in @fault. */
+/**
+ * timer_new - create a stopped timer. Returns 0 and sets *@out, or a negative errno such as -ENOMEM
+ * in @fault.
+ */
 static inline int timer_new(struct sd_event *event, sd_event_time_handler_t handler, void *owner,
 			    sd_event_source **out, struct fault *fault)
 {
@@ -47,7 +53,7 @@ static inline int timer_new(struct sd_event *event, sd_event_time_handler_t hand
 	return 0;
 }
 
-/** timer_set - fire once at @at_ms (now if that has passed). */
+/** timer_set - fire once at @at_ms, or immediately if that time has passed. */
 static inline void timer_set(sd_event_source *timer, uint64_t at_ms)
 {
 	const uint64_t latest_ms = UINT64_MAX / 1000 - 1;
@@ -56,7 +62,10 @@ static inline void timer_set(sd_event_source *timer, uint64_t at_ms)
 	sd_event_source_set_enabled(timer, SD_EVENT_ONESHOT);
 }
 
-/** timer_set_about - the same, up to @slack_ms later: one wake-up does for all that allow it. */
+/**
+ * timer_set_with_slack - like timer_set(), but allow the timer to fire up to @slack_ms late, so
+ * that several timers can share one wake-up.
+ */
 static inline void timer_set_about(sd_event_source *timer, uint64_t at_ms, uint32_t slack_ms)
 {
 	sd_event_source_set_time_accuracy(timer, slack_ms > 0 ? slack_ms * 1000ULL :
@@ -64,7 +73,10 @@ static inline void timer_set_about(sd_event_source *timer, uint64_t at_ms, uint3
 	timer_set(timer, at_ms);
 }
 
-/** timer_set_earlier - as timer_set(), unless it fires before that anyway: many share the timer. */
+/**
+ * timer_set_earlier - like timer_set(), unless the timer is already set to fire earlier. This lets
+ * several users share one timer.
+ */
 static inline void timer_set_earlier(sd_event_source *timer, uint64_t at_ms)
 {
 	int enabled = SD_EVENT_OFF;
@@ -82,8 +94,8 @@ static inline void timer_stop(sd_event_source *timer)
 }
 
 /**
- * timer_put_off - fire when it was not put off for @quiet_ms, but @longest_ms after the first time
- * at the latest, which is kept in @end_ms.
+ * timer_debounce - fire @quiet_ms after the last call, but at most @longest_ms after the first one.
+ * *@end_ms stores that deadline between calls.
  */
 static inline void timer_put_off(sd_event_source *timer, uint32_t quiet_ms, uint32_t longest_ms,
 				 uint64_t *end_ms)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The manager as a whole: what it plays with, and how many there are of each. */
+/* The overall status of the manager: its data plane and the number of objects of each kind. */
 #include "sessions/sessions.h"
 
 static size_t count_list(const struct list *head)
@@ -23,7 +23,7 @@ static void count_sessions(const struct manager *manager, struct manager_status 
 	}
 }
 
-/* Not path by path: it is asked for while thousands of them are lost. */
+/* Does not iterate over paths, because the status may be requested while thousands of them fail. */
 static void count_maps(const struct manager *manager, struct manager_status *out)
 {
 	const struct map *map;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An exception takes back what the blacklist says by the same kind of entry, and both are regular
- * expressions. What pathd.conf cannot say as a rule is said for the units that are there.
+ * Imports the blacklist and blacklist_exceptions sections. An exception overrides blacklist entries
+ * of the same kind, and both are regular expressions. If pathd.conf cannot express an entry as a
+ * rule, the LUNs that currently match it are excluded individually.
  */
 #include "blacklist.h"
 
@@ -18,21 +19,23 @@
 #include "multipath-conf.h"
 #include "plan.h"
 
-#define SIGNS "!^$.[]*+?(){}|\\" /* of regular expressions */
+#define SIGNS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */
 #define EXCEPTIONS "blacklist_exceptions"
 #define OTHER_TRANSPORTS "write `exclude = TRANSPORT:*/*` to [claim], as `pathctl session list` names it"
 
-/** What entries are compared with. */
+/** The attributes of a disk that entries are matched against. */
 struct disk {
-	const char *name; /* or its protocol */
+	const char *name; /* device name, or protocol */
 	const char *wwid;
 	const char *vendor;
 	const char *product;
 };
 
-/* ---- which disks an entry is for ---- */
+/* ---- matching entries to disks ---- */
 
-/* Returns as regcomp(). A star alone is all, as Red Hat's reads it. */
+/*
+ * Returns the result of regcomp(). A lone "*" matches everything, as in Red Hat's multipath-tools.
+ */
 static int compile(const struct conf_entry *entry, regex_t *out)
 {
 	const char *text = entry->value + (entry->value[0] == '!');
@@ -40,7 +43,7 @@ static int compile(const struct conf_entry *entry, regex_t *out)
 	return regcomp(out, strcmp(entry->value, "*") == 0 ? ".*" : text, REG_EXTENDED | REG_NOSUB);
 }
 
-/* @entry: NULL finds all; one that is no regular expression finds nothing */
+/* A NULL @entry matches everything. An invalid regular expression matches nothing. */
 static bool finds(const struct conf_entry *entry, const char *text)
 {
 	regex_t regex;
@@ -80,7 +83,7 @@ static bool is_exception_to(const struct conf_entry *entry, const struct conf_en
 	       (is_device(entry) || strcmp(entry->key, listed->key) == 0);
 }
 
-/* @disk: NULL: any */
+/* With @disk NULL, returns whether there is any exception of the same kind as @listed. */
 static bool is_excepted(const struct conf *conf, const struct conf_entry *listed,
 			const struct disk *disk)
 {
@@ -91,7 +94,7 @@ static bool is_excepted(const struct conf *conf, const struct conf_entry *listed
 	return false;
 }
 
-/* ---- the units that are there ---- */
+/* ---- existing LUNs ---- */
 
 static void leave_out(struct plan *plan, const char *what, const char *wwid)
 {
@@ -106,7 +109,10 @@ static void leave_out(struct plan *plan, const char *what, const char *wwid)
 		plan_tell(plan, PLAN_TAKEN, what, "[%s] use = no", section);
 }
 
-/* The kernel's @identity of a disk as multipath-tools write it; NULL: it is no number. */
+/*
+ * Converts the sysfs wwid @identity to the format of multipath-tools. Returns NULL unless it is an
+ * NAA or EUI-64 identifier.
+ */
 static char *format_wwid(const char *identity)
 {
 	if (strncmp(identity, "naa.", 4) != 0 && strncmp(identity, "eui.", 4) != 0)
@@ -123,7 +129,7 @@ static char *read_inquiry(const char *disk, const char *field)
 	return text;
 }
 
-/* As the kernel writes them, in the order of @disks; "" for a disk that has none. */
+/* Returns the sysfs wwid of each of @disks, in order, with "" for a disk that has none. */
 static char **read_identities(const glob_t *disks)
 {
 	char **identities = plan_need(calloc(disks->gl_pathc + 1, sizeof(*identities)));
@@ -140,7 +146,7 @@ static void free_identities(char **identities)
 	free(identities);
 }
 
-/* Of other transports than iSCSI only a unit with two disks does. */
+/* A non-iSCSI LUN gets a map only if it has at least two disks. */
 static bool would_be_mapped(const char *disk, char *const *identities, size_t own)
 {
 	if (machine_is_iscsi(disk))
@@ -152,15 +158,16 @@ static bool would_be_mapped(const char *disk, char *const *identities, size_t ow
 }
 
 /*
- * One with a map is in use: `devnode "^sda"` may find one of its paths, by the chance of a boot.
- * Only the holders tell of a disk without @wwid, only @maps of one that is no path yet.
+ * A LUN that has a map is in use and must not be excluded, although `devnode "^sda"` may happen to
+ * match one of its paths in this boot. Both checks are needed: the holders cover a disk without
+ * @wwid, and @maps covers a disk that is not a path yet.
  */
 static bool has_map(const char *maps, const char *disk, const char *wwid)
 {
 	return machine_is_path(disk) || (wwid && machine_has_map(maps, wwid));
 }
 
-/* Returns whether there was one. */
+/* Excludes the existing LUNs that match @entry. Returns whether there were any. */
 static bool leave_units_out(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			    const char *root, const char *what)
 {
@@ -208,7 +215,7 @@ static void take_wwid(struct plan *plan, const struct conf *conf, const struct c
 		leave_out(plan, what, entry->value);
 }
 
-/* Nothing takes an exclude back: "all but these" would leave no map. */
+/* Nothing overrides an exclude rule, so importing "all except these" as one would leave no maps. */
 static void take_device(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const char *root, const char *what)
 {
@@ -233,7 +240,7 @@ static void take_protocol(struct plan *plan, const struct conf *conf, const stru
 {
 	static const struct {
 		const char *protocol;
-		const char *exclude; /* NULL: see @why */
+		const char *exclude; /* NULL: see ->why */
 		const char *why;
 	} rows[] = {
 		{ "scsi:iscsi", NULL, "pathd is for iSCSI: transports = none in [claim] ends all maps" },
@@ -259,7 +266,7 @@ static void take_protocol(struct plan *plan, const struct conf *conf, const stru
 		plan_tell(plan, PLAN_NOT_NEEDED, what, "it leaves out nothing that pathd makes maps of");
 }
 
-/* The name of a disk changes with each boot: what counts is which unit has it now. */
+/* Device names change between boots, so exclude the LUNs that currently have a matching name. */
 static void take_name(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 		      const char *root, const char *what)
 {
@@ -287,7 +294,10 @@ static void take_entry(struct plan *plan, const struct conf *conf, const struct 
 	}
 }
 
-/* Nobody can tell which disks were meant. Returns whether it was told. */
+/*
+ * Reports an invalid regular expression, for which the intended disks are unknown. Returns true if
+ * it did.
+ */
 static bool tell_mistake(struct plan *plan, const struct conf_entry *entry, const char *what)
 {
 	static const char *const keys[] = { "devnode", "wwid", "vendor", "product", "protocol" };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What multipathd leaves alone, as [claim] exclude and [map WWID] use = no. */
+/* Converts the multipath.conf blacklist to `exclude` in [claim] and `use = no` in [map WWID]. */
 #pragma once
 
 struct conf;

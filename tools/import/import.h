@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What open-iscsi and multipath-tools have in their files, as pathd would have it. Reads only;
- * which option becomes what is in the tables of node-options.c and map-options.c.
+ * Converts the configuration of open-iscsi and multipath-tools to pathd settings. These functions
+ * only read files. The option mappings are in the tables of node-options.c and map-options.c.
  */
 #pragma once
 
 struct plan;
 
-/** import_nodes - initiator name, sources of targets, targets with their credentials. */
+/**
+ * import_nodes - import the initiator name, discovery portals, and logins with their credentials.
+ */
 void import_nodes(struct plan *plan, const char *root);
 
-/** import_maps - names, blacklists, and how maps are driven. */
+/** import_maps - import map names, blacklists and map options. */
 void import_maps(struct plan *plan, const char *root);

@@ -17,11 +17,11 @@
 
 #define POLLING_S 5 /* multipath-tools' default */
 #define NO_PATH_MOST_MS 86400000
-#define VENDOR_MOST 31 /* bytes of a pattern */
+#define VENDOR_MOST 31 /* maximum pattern length in bytes */
 #define PRODUCT_MOST 63
-#define WWID_MOST 190 /* bytes that a line of pathd.conf has for it */
+#define WWID_MOST 190 /* the space for it in a line of pathd.conf */
 
-/** A place of multipath.conf, and the section that takes it. */
+/** A section or block of multipath.conf, and its destination section in pathd.conf. */
 struct scope {
 	struct plan *plan;
 	const struct conf *conf;
@@ -31,7 +31,10 @@ struct scope {
 	bool single;
 };
 
-/* Overrides come before devices there; here [device] comes before [map]. */
+/*
+ * In multipath.conf, overrides takes precedence over devices, but in pathd.conf [device] takes
+ * precedence over [map]. Therefore skip device options that are overridden.
+ */
 static const struct conf_entry *get(const struct scope *scope, const char *key)
 {
 	if (strcmp(scope->from, "devices") == 0 && conf_get(scope->conf, "overrides", 0, key))
@@ -61,7 +64,10 @@ static void set(const struct scope *scope, const struct conf_entry *entry, const
 	tell(scope, PLAN_TAKEN, entry, how);
 }
 
-/* The first word of a value, as "round-robin 0"; nothing where it is not in the list. */
+/*
+ * Translates the first word of a value such as "round-robin 0". Returns NULL if it is not in
+ * @words.
+ */
 static const char *look_up(const char *const words[][2], size_t count, const char *value)
 {
 	const size_t length = strcspn(value, " ");
@@ -72,7 +78,7 @@ static const char *look_up(const char *const words[][2], size_t count, const cha
 	return NULL;
 }
 
-/* ---- what depends on several options ---- */
+/* ---- settings that depend on several options ---- */
 
 static void take_policy(const struct scope *scope)
 {
@@ -154,7 +160,7 @@ static void take_failback(const struct scope *scope)
 	tell(scope, PLAN_LOST, entry, "pathd knows immediate and manual only: immediate is taken");
 }
 
-/* ---- what stands for itself ---- */
+/* ---- independent options ---- */
 
 static void take_checker(const struct scope *scope)
 {
@@ -219,7 +225,7 @@ static const struct {
 	{ "alias", PLAN_TAKEN, NULL },
 };
 
-/* Those that a function above has told of. */
+/* Options that the functions above have already reported. */
 static const char *const taken[] = {
 	"path_grouping_policy", "path_selector",    "no_path_retry", "features", "failback",
 	"path_checker",         "polling_interval",
@@ -228,7 +234,7 @@ static const char *const taken[] = {
 #define MARGINAL "marginal-failures of [map] keeps a path back that fails often"
 #define OWNER "a rule of udev gives the map its owner and mode"
 
-/* These are lost where they are switched on. */
+/* Options that cannot be imported, and are reported only if they are enabled. */
 static const char *const switches[][2] = {
 	{ "skip_kpartx", "the rules of kpartx make devices of a map's partitions" },
 	{ "max_sectors_kb", "a rule of udev sets queue/max_sectors_kb of the disks" },
@@ -288,13 +294,16 @@ void import_map_options(struct plan *plan, const struct conf *conf, const char *
 			tell_of(&scope, &conf->entries[i]);
 }
 
-/* What a regular expression finds anywhere in a text, as a pattern of the whole; or NULL. */
+/*
+ * Converts an unanchored regular expression to a wildcard pattern for the whole string. Returns
+ * NULL if that is not possible.
+ */
 static char *translate_pattern(const char *text)
 {
 	const bool begins = *text == '^';
 	char *pattern, *to;
 
-	if (*text == '!') /* all but what follows */
+	if (*text == '!') /* a negated expression */
 		return NULL;
 	pattern = plan_format("%s%s*", begins ? "" : "*", text + begins);
 	to = pattern + !begins;
@@ -328,7 +337,7 @@ char *import_device_pattern(const struct conf_entry *vendor, const struct conf_e
 	return plan_format("%s/%s", one, other);
 }
 
-/* Digits are numbers there, and may have capital letters here. */
+/* pathd writes hexadecimal WWIDs in lower case, but multipath.conf may have them in upper case. */
 char *import_map_section(const char *wwid)
 {
 	const bool number =

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Names of maps, and how multipath-tools drives them, as sections of pathd.conf. */
+/* Converts the map names and map options of multipath-tools to sections of pathd.conf. */
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -40,7 +40,7 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 
 /* ---- multipath.conf ---- */
 
-/* Each `multipath { wwid … }`. */
+/* Imports one `multipath { wwid … }` block. */
 static void take_single_map(struct plan *plan, const struct conf *conf, unsigned int block)
 {
 	const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
@@ -57,7 +57,7 @@ static void take_single_map(struct plan *plan, const struct conf *conf, unsigned
 		import_map_options(plan, conf, "multipaths", block, section, true);
 }
 
-/* Each `device { vendor … product … }`. */
+/* Imports one `device { vendor … product … }` block. */
 static void take_device(struct plan *plan, const struct conf *conf, unsigned int block)
 {
 	const struct conf_entry *vendor = conf_get(conf, "devices", block, "vendor");
@@ -81,7 +81,10 @@ static void take_device(struct plan *plan, const struct conf *conf, unsigned int
 	}
 }
 
-/* What overrides say comes before defaults and devices; pathd asks [device] before [map]. */
+/*
+ * Overrides take precedence over defaults and devices, so they are imported first. pathd prefers
+ * [device] to [map], which import_map_options() accounts for.
+ */
 static void take_conf(struct plan *plan, const struct conf *conf)
 {
 	static const char *const sections[] = { "overrides", "defaults" };
@@ -109,7 +112,7 @@ static bool is_yes(const char *value)
 	return strcmp(value, "yes") == 0 || strcmp(value, "1") == 0;
 }
 
-/* For some devices or maps, or for all. */
+/* Returns true if user_friendly_names is enabled in any section or block. */
 static bool has_friendly_names(const struct conf *conf)
 {
 	for (size_t i = 0; i < conf->count; i++)
@@ -119,7 +122,10 @@ static bool has_friendly_names(const struct conf *conf)
 	return false;
 }
 
-/* A line stays in the file when its map is named otherwise. @running: see machine_maps() */
+/*
+ * A line remains in the bindings file even if its map now has a different name. @running is the
+ * result of machine_maps().
+ */
 static bool is_stale(const struct conf *conf, const char *running, const char *name, const char *wwid)
 {
 	cleanup(freep) char *same = plan_format("\n%s %s\n", wwid, name);
@@ -127,7 +133,7 @@ static bool is_stale(const struct conf *conf, const char *running, const char *n
 	return machine_has_map(running, wwid) ? !strstr(running, same) : !has_friendly_names(conf);
 }
 
-/* `ALIAS WWID` a line. */
+/* Each line of the bindings file is `ALIAS WWID`. */
 static void take_bindings(struct plan *plan, const struct conf *conf, const char *root)
 {
 	const char *from = value_of(conf, "bindings_file", "/etc/multipath/bindings");
@@ -149,7 +155,7 @@ static void take_bindings(struct plan *plan, const struct conf *conf, const char
 	}
 }
 
-/* Maps that are there keep their names; this is for those that come. */
+/* The prefix applies only to new maps. Existing maps keep their names. */
 static void take_names(struct plan *plan, const struct conf *conf, const char *root)
 {
 	const bool friendly = is_yes(value_of(conf, "user_friendly_names", "no"));
@@ -166,7 +172,7 @@ static void take_names(struct plan *plan, const struct conf *conf, const char *r
 
 /* ---- maps of other transports ---- */
 
-/* Why pathd makes no map of a disk (a path in sysfs); NULL: it does. */
+/* Returns why pathd creates no map for @disk, a sysfs path, or NULL if it does create one. */
 static const char *obstacle(const char *disk)
 {
 	cleanup(freep) char *real = realpath(disk, NULL);
@@ -180,7 +186,7 @@ static const char *obstacle(const char *disk)
 	return NULL;
 }
 
-/* multipathd sets them by its built-in values, too. */
+/* multipathd sets these timeouts from its built-in defaults even if they are not configured. */
 static void tell_of_fibre_channel(struct plan *plan, const char *disk)
 {
 	cleanup(freep) char *real = realpath(disk, NULL);
@@ -191,7 +197,7 @@ static void tell_of_fibre_channel(struct plan *plan, const char *disk)
 			  "rule of udev for fc_remote_ports sets others");
 }
 
-/* @map: its path in sysfs */
+/* @map is the map's sysfs path. */
 static void take_transport(struct plan *plan, const char *map)
 {
 	cleanup(freep) char *name = machine_line("%s/dm/name", map);
@@ -216,7 +222,7 @@ static void take_transport(struct plan *plan, const char *map)
 	globfree(&disks);
 }
 
-/* Nobody would look after them when multipathd has ended. */
+/* Non-iSCSI maps would be unmanaged once multipathd is stopped. */
 static void take_transports(struct plan *plan, const char *root)
 {
 	glob_t maps = machine_find("%s/sys/block/dm-*", root);

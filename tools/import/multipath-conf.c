@@ -15,7 +15,7 @@
 
 #define DEPTH_MAX 2
 
-/** While a file is read. */
+/** Parser state for one file. */
 struct reading {
 	struct conf *conf;
 	const char *file;
@@ -37,7 +37,7 @@ void conf_free(struct conf *conf)
 	*conf = (struct conf){ 0 };
 }
 
-/* A copy that lives as long as @conf; NULL without memory. */
+/* Returns a copy of @text that is freed with @conf, or NULL if out of memory. */
 static const char *keep(struct conf *conf, const char *text)
 {
 	char **texts = reallocarray(conf->texts, conf->text_count + 1, sizeof(*texts));
@@ -50,8 +50,8 @@ static const char *keep(struct conf *conf, const char *text)
 }
 
 /*
- * The next word, brace or "quoted text", where "" is one quote; NULL: none, or a comment.
- * @room: takes it, and is moved behind it
+ * Returns the next word, brace or "quoted text", in which "" stands for one quote. Returns NULL at
+ * the end of the line or at a comment. The token is stored at *@buffer, which is advanced past it.
  */
 static const char *next_word(const char **rest, char **room)
 {
@@ -99,7 +99,7 @@ static int add_entry(struct reading *reading, const char *key, const char *value
 	return entry->key && entry->value ? 0 : -ENOMEM;
 }
 
-/* multipath-tools warn of a brace that is missing, and go on as if it were there. */
+/* multipath-tools warns about a missing opening brace and continues as if it were present. */
 static bool opens(const struct reading *reading, const char *first, const char *second)
 {
 	if (second)
@@ -157,7 +157,10 @@ static int read_file(struct conf *conf, const char *root, const char *path, stru
 	return code < 0 ? fault_set(fault, code, "%s: no memory", path) : 0;
 }
 
-/* What a block is for; the caller frees it. NULL: it has no twins, or there is no memory. */
+/*
+ * Returns a string that identifies the block's map or device, which the caller frees. Returns NULL
+ * if the block cannot be merged with others, or if out of memory.
+ */
 static char *name_block(const struct conf *conf, unsigned int block)
 {
 	const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
@@ -182,7 +185,7 @@ static void renumber(struct conf *conf, unsigned int block, unsigned int number)
 			conf->entries[i].block = number;
 }
 
-/* Blocks for one map or one device are one, so that a drop-in has the last word. */
+/* Merges blocks for the same map or device, so that values from a drop-in file take precedence. */
 static int join_twins(struct conf *conf, struct fault *fault)
 {
 	cleanup(freep) char **names = calloc(conf->blocks + 1, sizeof(*names));

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * multipath.conf(5) with its drop-ins, as a list of what is said in each section. `NAME {` and `}`
- * stand on lines of their own, `KEYWORD VALUE` else. Of several values the last one counts,
- * also of several blocks for the same map or device.
+ * Parses multipath.conf(5) and its drop-in files into a flat list of entries. A line is `NAME {`,
+ * `}` or `KEYWORD VALUE`. If a keyword is repeated, the last value applies, even across several
+ * blocks for the same map or device.
  */
 #pragma once
 
@@ -13,31 +13,31 @@
 struct conf_entry {
 	const char *section; /* "defaults", "blacklist", "devices", "overrides", "multipaths", … */
 	unsigned int
-		block; /* of the section's blocks (`device {`), in all files; 0: outside of one */
-	const char *block_name; /* "device", "multipath", "protocol"; "": outside of one */
+		block; /* number of its block (`device {`) across all files; 0: not in a block */
+	const char *block_name; /* "device", "multipath", "protocol"; "": not in a block */
 	char *key;
-	char *value;      /* without its quotes */
-	const char *file; /* without the root */
+	char *value;      /* without quotes */
+	const char *file; /* without the root prefix */
 	unsigned int line;
 };
 
 struct conf {
 	struct conf_entry *entries;
 	size_t count;
-	char **texts; /* that entries point to */
+	char **texts; /* strings that the entries point to */
 	size_t text_count;
-	unsigned int blocks; /* so many there are; numbered from 1 */
+	unsigned int blocks; /* number of blocks, which are numbered from 1 */
 };
 
 /**
- * conf_read - /etc/multipath.conf and /etc/multipath/conf.d/ *.conf below @root.
- * @out: given back by conf_free(), also after an error
+ * conf_read - read /etc/multipath.conf and the .conf files in /etc/multipath/conf.d below @root.
+ * @out: must be freed with conf_free(), even after an error
  *
- * A file that is not there says nothing. Returns 0, or the errno of a file.
+ * Missing files are ignored. Returns 0, or the negative errno from reading a file.
  */
 int conf_read(const char *root, struct conf *out, struct fault *fault);
-void conf_free(struct conf *conf); /* for cleanup(), too */
+void conf_free(struct conf *conf); /* also usable with cleanup() */
 
-/** conf_get - the last value of @key; NULL: none. @block: 0 for those outside of blocks */
+/** conf_get - return the last entry for @key, or NULL. @block is 0 for entries outside blocks. */
 const struct conf_entry *conf_get(const struct conf *conf, const char *section, unsigned int block,
 				  const char *key);

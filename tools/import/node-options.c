@@ -13,22 +13,22 @@
 #include "plan.h"
 #include "record.h"
 
-/** What becomes of an option. */
+/** How an option is imported. */
 enum way {
-	WAY_LOGIN,  /* pathd's has the same name for each login */
-	WAY_SHARED, /* it counts for all sessions */
-	WAY_YES_NO, /* likewise, and is yes or no */
-	WAY_WORD,   /* as LOGIN, in other words */
-	WAY_NONE,   /* nothing needs it; @option says why */
+	WAY_LOGIN,  /* a number, set per login */
+	WAY_SHARED, /* a number, set in [session] for all sessions */
+	WAY_YES_NO, /* yes or no, set in [session] */
+	WAY_WORD,   /* a keyword that is translated, set per login */
+	WAY_NONE,   /* not needed; ->option holds the reason */
 };
 
 struct row {
 	const char *key;
 	const char
-		*usual; /* values that nobody chose: built in, or in the iscsid.conf of packages */
+		*usual; /* default values: built in, or from a packaged iscsid.conf */
 	enum way way;
 	const char *option;
-	uint64_t factor; /* ours are milliseconds, or the same */
+	uint64_t factor; /* 1000 converts seconds to milliseconds */
 	uint64_t least;
 	uint64_t most;
 };
@@ -48,7 +48,7 @@ static const struct row rows[] = {
 	{ "node.conn[0].iscsi.DataDigest", "None", WAY_WORD, "data-digest", 0, 0, 0 },
 	{ "node.conn[0].timeo.noop_out_interval", "5", WAY_SHARED, "nop-interval", 1000, 100,
 	  600000 },
-	/* At least pathd's response-timeout, which is a part of it. */
+	/* The minimum is pathd's response-timeout, which is part of the login timeout. */
 	{ "node.conn[0].timeo.login_timeout", "15 30", WAY_SHARED, "login-timeout", 1000, 10000,
 	  600000 },
 	{ "node.session.err_timeo.abort_timeout", "15", WAY_SHARED, "abort-timeout", 1000, 100,
@@ -77,7 +77,7 @@ static const struct row rows[] = {
 	{ "node.session.scan", "auto", WAY_WORD, "scan", 0, 0, 0 },
 };
 
-/* The first must not be larger than the second: so both are set, or none. */
+/* first-burst must not exceed max-burst, so either both are set or neither. */
 static const struct row bursts[] = {
 	{ "node.session.iscsi.FirstBurstLength", "262144", WAY_SHARED, "first-burst", 1, 512,
 	  16777215 },
@@ -111,7 +111,7 @@ static const char *word_of(const char *value)
 	return NULL;
 }
 
-/* The value as pathd has it; -EINVAL: it has none. */
+/* Converts @value to pathd's format. Returns -EINVAL if it has no equivalent. */
 static int translate(const struct row *row, const char *value, char *out, size_t size,
 		     struct fault *fault)
 {

@@ -11,7 +11,7 @@
 #include "machine.h"
 #include "record.h"
 
-#define WAYS_MAX 16 /* lines `from` of one login: pathd.conf(5) */
+#define WAYS_MAX 16 /* maximum of `from` lines per login: pathd.conf(5) */
 
 const char *node_way_name(const struct record *record)
 {
@@ -27,7 +27,7 @@ void node_way_find(const char *root, struct record *record)
 
 	if (!wanted[0] || record_get(record, "iface.net_ifacename")[0])
 		return;
-	/* Not VLANs and bonds, which have the address of a card. */
+	/* Match only physical NICs, because VLANs and bonds share their MAC addresses. */
 	cards = machine_find("%s/sys/class/net/*/device", root);
 	for (size_t i = 0; i < cards.gl_pathc; i++) {
 		cleanup(freep) char *address = NULL;
@@ -51,7 +51,10 @@ static bool is_link_local(const struct record *record)
 	       IN6_IS_ADDR_LINKLOCAL(&address);
 }
 
-/* `all` means something else to pathd, and `default` nothing to open-iscsi. */
+/*
+ * Returns whether @interface is valid for `from`. `all` has a special meaning in pathd, and
+ * `default` means no interface in open-iscsi.
+ */
 static bool can_be_said(const char *way)
 {
 	struct in6_addr address;

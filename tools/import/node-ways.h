@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which interfaces open-iscsi's logins leave by, and whether a section of pathd.conf can say the same. */
+/*
+ * Determines the outgoing interfaces of open-iscsi's logins, and whether a section of pathd.conf
+ * can express the same bindings.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -7,28 +10,38 @@
 
 struct record;
 
-/** One record of a node. */
+/** A node record and its relation to the running sessions. */
 struct node_way {
 	const struct record *record;
-	bool in_use; /* the kernel has a session to its portal, and no record is more like that */
-	bool runs;   /* and that is by its own interface */
+	bool in_use; /* it is the best match for a kernel session to its portal */
+	bool runs;   /* that session also uses the record's iface */
 };
 
-/** node_way_name - the interface of @record, as `pathctl login --from` takes it; "": none. */
+/**
+ * node_binding_name - return the interface of @record in the syntax of `pathctl login --from`, or
+ * "" if it has none.
+ */
 const char *node_way_name(const struct record *record);
 
-/** node_way_find - gives a @record that names its card by the hardware address the card's name. */
+/**
+ * node_binding_resolve - if @record specifies its NIC by MAC address, add the interface name to it.
+ */
 void node_way_find(const char *root, struct record *record);
 
-/** node_way_is_twin - does one of @ways before @record lead the same way to the same target? */
+/**
+ * node_binding_is_duplicate - return whether an entry of @bindings before @record has the same
+ * target, portal and interface.
+ */
 bool node_way_is_twin(const struct node_way *ways, size_t count, const struct record *record);
 
 /**
- * node_ways_cross - is @target logged in to by each of several interfaces at each of its portals?
- * @ways: of all targets, those that are to be taken
+ * node_bindings_are_full_mesh - return whether @target has a login from each of several interfaces
+ * to each of its portals.
+ * @bindings: the records to be imported, for all targets
  *
- * That is all that `from` can say. Discovery makes records for all pairs, also for those that no
- * network joins: so where some of them run and others do not, the answer is no. One interface
- * is enough where a portal is link-local: no route could choose it.
+ * A full mesh is the only arrangement that `from` can express. Discovery creates records for all
+ * pairs, including those that no network connects, so the result is false if only some of them have
+ * a session. A single interface is enough if a portal is link-local, because routing cannot select
+ * the interface then.
  */
 bool node_ways_cross(const struct node_way *ways, size_t count, const char *target);

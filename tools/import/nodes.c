@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What open-iscsi is logged in to, or will be at the next boot, as sections of pathd.conf. */
+/*
+ * Converts the logins that open-iscsi has now, or will make at the next boot, to sections of
+ * pathd.conf.
+ */
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -20,12 +23,15 @@
 #include "record.h"
 #include "running.h"
 
-#define SECRET_LEAST 12 /* without an exception of [chap] */
+#define SECRET_LEAST 12 /* length limits, unless [chap] allows exceptions */
 #define SECRET_MOST 16
 
 /* ---- this host ---- */
 
-/* The first line that has it counts. Always in /etc, wherever the records are. */
+/*
+ * Returns the value of the first line with @key. The file is always in /etc, regardless of where
+ * the records are.
+ */
 static char *read_initiator(const char *root, const char *key)
 {
 	cleanup(freep) char *path = plan_format("%s/etc/iscsi/initiatorname.iscsi", root);
@@ -65,7 +71,7 @@ static void take_name(struct plan *plan, const char *root, const char *key, cons
 
 /* ---- credentials ---- */
 
-/** Where a record has its credentials. */
+/** The keys under which a record stores its credentials. */
 struct auth_keys {
 	const char *user, *password, *user_in, *password_in;
 };
@@ -84,7 +90,7 @@ static const struct auth_keys source_auth = {
 	"discovery.sendtargets.auth.password_in",
 };
 
-/* Secrets that pathd refuses otherwise; it is said in one place for all. */
+/* Allows a secret whose length pathd would otherwise reject. The option applies to all secrets. */
 static void allow_length(struct plan *plan, const char *what, const char *secret)
 {
 	const char *option = strlen(secret) < SECRET_LEAST ? "allow-short-secret" :
@@ -131,7 +137,7 @@ static void take_mutual(struct plan *plan, const struct record *record,
 	allow_length(plan, what, secret);
 }
 
-/* open-iscsi authenticates when there is a user, whatever authmethod says. */
+/* open-iscsi authenticates whenever a user name is set, regardless of authmethod. */
 static void take_auth(struct plan *plan, const struct record *record, const struct auth_keys *keys,
 		      const char *section, const char *name)
 {
@@ -155,13 +161,16 @@ static void take_auth(struct plan *plan, const struct record *record, const stru
 	if (record_get(record, keys->password_in)[0]) {
 		take_mutual(plan, record, keys, section, name);
 	} else if (keys == &node_auth) {
-		/* Those of iscsid.conf are in all records; nothing tells which target wants them. */
+		/*
+		 * Credentials from iscsid.conf are copied to all records, so it is unknown which
+		 * targets require them.
+		 */
 		plan_set(plan, "chap", "allow-none", "yes", NULL);
 		plan_tell(plan, PLAN_TAKEN, "targets need not ask for CHAP", "[chap] allow-none = yes");
 	}
 }
 
-/* ---- who was asked for targets ---- */
+/* ---- discovery portals ---- */
 
 /* "192.0.2.1:3260" or "[2001:db8::1]:3260" */
 static char *format_portal(const char *address, const char *port)
@@ -169,7 +178,7 @@ static char *format_portal(const char *address, const char *port)
 	return plan_format(strchr(address, ':') ? "[%s]:%s" : "%s:%s", address, port);
 }
 
-/* Would the daemon take it? */
+/* Checks that the daemon would accept @portal. */
 static int check_portal(const char *portal, struct fault *fault)
 {
 	struct iscsi_address address;
@@ -203,7 +212,10 @@ static void take_source(struct plan *plan, const struct record *record)
 
 /* ---- targets ---- */
 
-/* What pathd cannot do for this record; NULL: nothing. @host: the initiator name of all */
+/*
+ * Returns why pathd cannot import this record, or NULL if it can. @host is the host's initiator
+ * name.
+ */
 static const char *obstacle(const struct record *record, const char *host)
 {
 	const char *own = record_get(record, "iface.initiatorname");
@@ -215,14 +227,14 @@ static const char *obstacle(const struct record *record, const char *host)
 	return NULL;
 }
 
-/* Either startup is enough for open-iscsi. */
+/* open-iscsi logs in at boot if either startup option is not manual. */
 static bool is_needed(const struct node_way *way)
 {
 	return way->in_use || strcmp(record_get(way->record, "node.startup"), "manual") != 0 ||
 	       strcmp(record_get(way->record, "node.conn[0].startup"), "manual") != 0;
 }
 
-/* @bound: see node_ways_cross() */
+/* @bound is the result of node_bindings_are_full_mesh(). */
 static void tell_taken(struct plan *plan, const char *what, const char *section, const char *portal,
 		       const char *way, bool bound)
 {
@@ -233,7 +245,9 @@ static void tell_taken(struct plan *plan, const char *what, const char *section,
 			  way[0] ? ", by the interface that the routes say" : "");
 }
 
-/* @twin: an earlier record is for the same portal and interface, with another tag */
+/*
+ * @duplicate means that an earlier record has the same portal and interface, with a different tag.
+ */
 static void take_node(struct plan *plan, const struct node_way *way, const char *host, bool bound,
 		      bool twin)
 {
@@ -277,7 +291,7 @@ static void take_node(struct plan *plan, const struct node_way *way, const char 
 		return;
 	}
 	tell_taken(plan, what, section, portal, node_way_name(record), bound);
-	plan_set(plan, "daemon", "adopt", "all", NULL); /* its session goes on */
+	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */
 	take_auth(plan, record, &node_auth, section, target);
 	import_node_options(plan, record, section);
 }
@@ -300,7 +314,7 @@ static void take_nodes(struct plan *plan, const char *root, struct record_list *
 			  node_way_is_twin(taken, count, ways[i].record));
 }
 
-/* ---- all of it ---- */
+/* ---- entry point ---- */
 
 static void import_kind(struct plan *plan, const char *root, const char *folder,
 			enum record_kind kind)
@@ -331,7 +345,7 @@ static void report_isns(struct plan *plan, const char *folder)
 	globfree(&servers);
 }
 
-/* The next initramfs that is made without open-iscsi would not find the system. */
+/* An initramfs that is rebuilt without open-iscsi would not find an iSCSI root file system. */
 static void report_boot(struct plan *plan, const char *root)
 {
 	static const char *const signs[] = { "/etc/iscsi/iscsi.initramfs", "/sys/firmware/ibft/target0" };

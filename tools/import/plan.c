@@ -13,7 +13,7 @@
 
 struct plan_setting {
 	char *section;
-	char *key; /* "": the section alone */
+	char *key; /* "": only the section header */
 	char *value;
 };
 
@@ -39,7 +39,7 @@ void plan_free(struct plan *plan)
 	*plan = (struct plan){ 0 };
 }
 
-/* Without memory pathctl can only end: a plan that lacks a line would be worse. */
+/* pathctl exits when it runs out of memory, because an incomplete plan would be worse. */
 void *plan_need(void *memory)
 {
 	if (!memory) {
@@ -72,7 +72,7 @@ char *plan_format(const char *format, ...)
 	return text;
 }
 
-/* ---- what is told ---- */
+/* ---- report ---- */
 
 void plan_tell(struct plan *plan, enum plan_verdict verdict, const char *what, const char *format,
 	       ...)
@@ -103,7 +103,7 @@ static bool has_control(const char *text)
 	return *text;
 }
 
-/* inih begins a comment at " ;", and takes blanks at the ends away. */
+/* inih starts a comment at " ;", and strips leading and trailing whitespace. */
 static int check_line(const char *section, const char *key, const char *value, struct fault *fault)
 {
 	const size_t length = strlen(value);
@@ -182,7 +182,10 @@ int plan_add(struct plan *plan, const char *section, const char *key, const char
 	return 0;
 }
 
-/* A text that begins as hexadecimal digits do is written in them: it means itself. */
+/*
+ * A secret that starts with "0x" would be read as hexadecimal, so hex-encode it to preserve its
+ * literal value.
+ */
 static char *secret_text(const char *secret)
 {
 	const size_t length = strlen(secret);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What an import comes to: settings for a file of pathd.conf(5), secrets for files of their own,
- * and what became of each thing that was found. Nothing here writes to the machine.
+ * The result of an import: settings for a pathd.conf(5) file, secrets for separate files, and a
+ * report on each item that was found. Nothing here writes any files.
  */
 #pragma once
 
@@ -11,28 +11,28 @@
 
 #include "base/fault.h"
 
-#define PLAN_SECRETS "/etc/pathd/import" /* the folder of the secrets; only root reads it */
+#define PLAN_SECRETS "/etc/pathd/import" /* directory for secrets; readable only by root */
 
 enum plan_verdict {
 	PLAN_TAKEN,
 	PLAN_NOT_NEEDED,
-	PLAN_LOST, /* the user must do something, or do without */
+	PLAN_LOST, /* the user must act or do without the setting */
 };
 
 struct plan_line {
 	enum plan_verdict verdict;
-	char *what; /* as the other's files have it */
-	char *how;  /* what pathd has for it, or why there is none */
+	char *what; /* the item as it appears in the original files */
+	char *how;  /* the pathd equivalent, or why there is none */
 };
 
 struct plan_secret {
-	char *path; /* as the settings name it */
+	char *path; /* as referenced by the settings */
 	char *text;
 };
 
 struct plan_setting;
 
-/** Zeroed: nothing yet. */
+/** A zeroed struct is an empty plan. */
 struct plan {
 	struct plan_line *lines;
 	size_t line_count;
@@ -40,53 +40,56 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
-	bool lacks_login; /* one that is needed is lost, or its credentials are */
-	bool lacks_map;   /* one that is there would have nobody */
+	bool lacks_login; /* a required login or its credentials could not be imported */
+	bool lacks_map;   /* an existing map would be left unmanaged */
 };
 
-void plan_free(struct plan *plan); /* for cleanup(), too */
+void plan_free(struct plan *plan); /* also usable with cleanup() */
 
-/** plan_need - @memory; where that is NULL the program ends. */
+/** plan_check_alloc - return @memory, or exit the program if it is NULL. */
 void *plan_need(void *memory);
 
-/** plan_format - text that the caller frees; never NULL: without memory the program ends. */
+/** plan_format - return a formatted string that the caller frees. Exits if out of memory. */
 char *plan_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 char *plan_format_list(const char *format, va_list arguments);
 
 /**
- * plan_tell - what became of @what; what was told already is not told again.
- * @format: how, or why not; never with a secret in it
+ * plan_report - add a report line with the outcome for @what, unless the same line already exists.
+ * @format: how the item was imported, or why it was not; must never contain a secret
  */
 void plan_tell(struct plan *plan, enum plan_verdict verdict, const char *what, const char *format,
 	       ...) __attribute__((format(printf, 4, 5)));
 
 /**
- * plan_set - `key = value` in [section].
+ * plan_set - set `key = value` in [section].
  *
- * Returns 0 also when it says so already; -EEXIST: it says something else; -EINVAL: a line of a
- * configuration file cannot say it.
+ * Returns 0, also if the key already has this value; -EEXIST if it has a different value; or
+ * -EINVAL if the line cannot be written in a configuration file.
  */
 int plan_set(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
 
-/** plan_add - as plan_set(), for an option that may be given several times. */
+/** plan_add - like plan_set(), for an option that may be repeated. */
 int plan_add(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
 
-/** plan_has - is the line there already? */
+/** plan_has - return whether @section already has this line. */
 bool plan_has(const struct plan *plan, const char *section, const char *key, const char *value);
 
-/** plan_uses - does a section other than @section have this line? */
+/** plan_uses - return whether a section other than @section has this line. */
 bool plan_uses(const struct plan *plan, const char *key, const char *value, const char *section);
 
 /**
- * plan_set_secret - `key = FILE` in [section], and the file with @secret.
- * @name: of the file
+ * plan_set_secret - set `key = FILE` in [section], and add that file with @secret as its content.
+ * @name: the file name
  *
- * Returns as plan_set(); -EEXIST also where the file has another secret already.
+ * Returns the same as plan_set(), and also -EEXIST if the file already has a different secret.
  */
 int plan_set_secret(struct plan *plan, const char *section, const char *key, const char *name,
 		    const char *secret, struct fault *fault);
 
-/** plan_text - the file of pathd.conf(5), without secrets; NULL without memory. */
+/**
+ * plan_text - return the text of the pathd.conf(5) file, which contains no secrets, or NULL if out
+ * of memory.
+ */
 char *plan_text(const struct plan *plan);

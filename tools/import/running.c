@@ -12,9 +12,9 @@
 #include "plan.h"
 #include "record.h"
 
-#define OUR_MARK "pathd:" /* in the place of an iface's name */
+#define OUR_MARK "pathd:" /* prefix of the iface name in pathd's sessions */
 
-/* Files in sysfs, and their keys in a record. */
+/* sysfs attributes and the corresponding record keys. */
 static const char *const of_connection[][2] = {
 	{ "persistent_address", "node.conn[0].address" },
 	{ "persistent_port", "node.conn[0].port" },
@@ -34,7 +34,7 @@ static const char *const credentials[][2] = {
 	{ "password_in", "node.session.auth.password_in" },
 };
 
-/* The kernel shows "(null)" for what it was not told. */
+/* The kernel shows "(null)" for attributes that were never set. */
 static void read_keys(struct record *record, const char *folder, const char *const files[][2],
 		      size_t count)
 {
@@ -46,7 +46,7 @@ static void read_keys(struct record *record, const char *folder, const char *con
 	}
 }
 
-/* Cards that are initiators by themselves need no daemon for what they have in their flash. */
+/* Hardware iSCSI HBAs need no daemon for the logins that are stored in their flash. */
 static bool is_software(const char *root, const char *session)
 {
 	cleanup(freep) char *real = realpath(session, NULL);
@@ -60,7 +60,7 @@ static bool is_software(const char *root, const char *session)
 	return !driver[0] || strcmp(driver, "iscsi_tcp") == 0;
 }
 
-/* A connection has the number of its session: connection3:0. */
+/* A connection's name contains the number of its session: connection3:0. */
 static struct record *read_session(const char *root, const char *connection)
 {
 	const char *number = strrchr(connection, '/') + strlen("/connection");
@@ -81,7 +81,10 @@ static bool agree(const struct record *a, const struct record *b, const char *ke
 	return strcmp(record_get(a, key), record_get(b, key)) == 0;
 }
 
-/* A portal has a record for each iface, and keeps those of tags that it had once. 0: another's */
+/*
+ * Scores how well @record matches @session, with 0 for a different target or portal. A portal has
+ * one record per iface, and records with its former tags also remain.
+ */
 static int likeness(const struct record *record, const struct record *session)
 {
 	if (!agree(record, session, "node.name") || !agree(record, session, "node.conn[0].address") ||
@@ -100,7 +103,7 @@ static void lend_credentials(struct record *record, const struct record *session
 		record_set(record, credentials[i][1], record_get(session, credentials[i][1]), NULL);
 }
 
-/* Returns whether it has a record. */
+/* Marks the records that match @session best. Returns whether there are any. */
 static bool mark_records(struct record_list *list, struct node_way *ways,
 			 const struct record *session)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The files of an import below /etc/pathd. */
+/* Writes the result of an import to /etc/pathd. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,11 +10,14 @@ struct plan;
 
 #define IMPORT_FILE "/etc/pathd/conf.d/00-import.conf"
 
-/** import_drops_logins - has the file of an earlier import a login that @plan has not? */
+/**
+ * import_drops_logins - return whether the file from an earlier import has a login that @plan
+ * lacks.
+ */
 bool import_drops_logins(const struct plan *plan, const char *root);
 
 /**
- * import_write - secrets first, then the configuration that names them. Each file is whole or as
- * before, and what an earlier import wrote is written anew. Blocks.
+ * import_write - write the secrets first, then the configuration file that refers to them. Each
+ * file is replaced atomically, overwriting the output of an earlier import. Blocks.
  */
 int import_write(const struct plan *plan, const char *root, struct fault *fault);
