@@ -32,7 +32,10 @@ void address_localize(struct iscsi_address *address, const struct iscsi_address 
 	snprintf(address->host + length, sizeof(address->host) - length, "%s", zone ? zone : "");
 }
 
-/* Who is on this host, too, or was added by hand, may well mean it. */
+/*
+ * Returns true for a loopback address that a remote portal reported. It is valid if it was added
+ * manually or reported by a portal on this host.
+ */
 static bool is_others_loopback(const struct target *target, const struct iscsi_address *address)
 {
 	const struct target_instance *instance;

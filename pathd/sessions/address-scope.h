@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Addresses that targets tell, but that mean something on a single link or host only. */
+/* Handling of link-local and loopback addresses that targets report during discovery. */
 #pragma once
 
 #include "sessions.h"
 
 /**
- * address_localize - a link-local address that was told by who was asked at @asked: it is on the same link.
- * What the target calls its own interfaces means nothing here.
+ * address_localize - give a link-local @address the zone (interface) of the discovery portal
+ * @asked.
+ *
+ * Both are on the same link. A zone that the target reported names one of the target's own
+ * interfaces and is removed. Other addresses are not changed.
  */
 void address_localize(struct iscsi_address *address, const struct iscsi_address *asked);
 
 /**
- * address_obstacle - why this host cannot be meant; NULL: it may be.
- * @bound: the login names an interface, which is what a link-local address lacks
+ * address_unusable_reason - return why this host cannot use @address, or NULL if it may be usable.
+ * @bound: the login specifies an interface, so a link-local address needs no zone
  */
 const char *address_obstacle(const struct target *target, const struct iscsi_address *address,
 			     bool bound);

@@ -48,7 +48,7 @@ static struct admission_request *next_in(const struct admission *admission,
 	return NULL;
 }
 
-/* granted() may ask or give again: the loop starts over after each grant. */
+/* granted() may acquire or release requests, so the search restarts after each grant. */
 static void pump(struct admission *admission)
 {
 	struct admission_request *request;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Who may log in now: so many at once in all, so many to one target. A thousand sessions that lost
- * their target come back in rounds, not as a storm.
+ * Login throttling: limits the number of concurrent logins, in total and per target. When a
+ * thousand sessions lose their target, they reconnect in batches and do not overload it.
  */
 #pragma once
 
@@ -10,11 +10,11 @@
 #include "base/list.h"
 
 struct admission {
-	unsigned int limit;        /* logins at once; >= 1 */
-	unsigned int target_limit; /* of these to one target; >= 1 */
+	unsigned int limit;        /* concurrent logins in total; >= 1 */
+	unsigned int target_limit; /* concurrent logins per target; >= 1 */
 	unsigned int running;
 	bool pumping;
-	struct list urgent; /* served first */
+	struct list urgent; /* served before ->waiting */
 	struct list waiting;
 };
 
@@ -23,20 +23,28 @@ enum admission_state { ADMISSION_IDLE, ADMISSION_WAITING, ADMISSION_GRANTED };
 struct admission_request {
 	struct list node;
 	enum admission_state state;
-	unsigned int *target_running; /* shared by all requests of one target; NULL: no target */
+	unsigned int *target_running; /* counter shared by a target's requests; NULL: no target */
 	void (*granted)(struct admission_request *request);
 };
 
-/** One login at once; freed with free(). NULL: no memory. */
+/** Allocates a throttle with both limits set to 1. Release it with free(). NULL: out of memory. */
 struct admission *admission_new(void);
 void admission_init(struct admission *admission, unsigned int limit, unsigned int target_limit);
 
-/** Both fields must be set before the first use and stay. */
+/**
+ * Initializes @request before its first use. @target_running and @granted must not change later.
+ */
 void admission_request_init(struct admission_request *request, unsigned int *target_running,
 			    void (*granted)(struct admission_request *request));
 
-/** admission_ask - granted() is called when there is a place, maybe from inside this call. */
+/**
+ * admission_acquire - queue @request. granted() runs when the limits allow, possibly before this
+ * call returns.
+ */
 void admission_ask(struct admission *admission, struct admission_request *request, bool urgent);
 
-/** admission_give - give the place back, or stop waiting for one. Nothing when idle. */
+/**
+ * admission_release - release a granted request or cancel a queued one. Does nothing if @request is
+ * idle.
+ */
 void admission_give(struct admission *admission, struct admission_request *request);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Carries SCSI commands over a socket in the loop: what barrier.h promises. */
+/*
+ * Implements barrier.h: runs the barrier state machines of all LUNs over one non-blocking socket.
+ */
 #include "barrier.h"
 
 #include <errno.h>
@@ -16,18 +18,18 @@
 #include "pathd/iscsi-session.h"
 #include "manager/timer.h"
 
-#define SLOTS_MAX 32          /* our limit: units that are asked at the same time */
+#define SLOTS_MAX 32          /* our limit: LUNs with an outstanding command */
 #define STAGING_BYTES 8192
-#define MANAGEMENT_MS 1000    /* nothing is aborted here */
+#define MANAGEMENT_MS 1000    /* unused, because no command is aborted here */
 
-/** What becomes of a unit. */
+/** The progress of one LUN. */
 enum asked { ASKED_WAITING, ASKED_OUT, ASKED_ASLEEP, ASKED_TOLD };
 
 struct question {
 	uint64_t lun;
 	enum asked asked;
 	struct dsm_barrier machine;
-	uint8_t page[DSM_BARRIER_PAGE_BYTES]; /* who it says it is */
+	uint8_t page[DSM_BARRIER_PAGE_BYTES]; /* INQUIRY data that identifies the LUN */
 };
 
 struct barrier {
@@ -37,8 +39,8 @@ struct barrier {
 	sd_event_source *io;
 	sd_event_source *timer;
 	struct iscsi_session *session;
-	uint8_t data[DSM_BARRIER_DATA_MAX]; /* what is read: nobody looks at it */
-	size_t left;                        /* units that were not told of */
+	uint8_t data[DSM_BARRIER_DATA_MAX]; /* read buffer; its content is ignored */
+	size_t left;                        /* LUNs not yet reported */
 	size_t count;
 	struct question questions[];
 };
@@ -59,9 +61,9 @@ static uint64_t now_ms(const struct barrier *barrier)
 	return loop_now_ms(sd_event_source_get_event(barrier->timer));
 }
 
-/* ---- the socket ---- */
+/* ---- sending ---- */
 
-/* Returns 0, also when the socket takes no more for now; or a negative errno. */
+/* Returns 0, even if the socket buffer is full, or a negative errno. */
 static int send_all(struct barrier *barrier, struct fault *fault)
 {
 	struct iovec iov[ISCSI_SESSION_IOV_MIN];
@@ -85,7 +87,7 @@ static int send_all(struct barrier *barrier, struct fault *fault)
 	return 0;
 }
 
-/* ---- the units ---- */
+/* ---- per-LUN commands ---- */
 
 static void tell_unit(struct barrier *barrier, struct question *question,
 		      const struct fault *fault)
@@ -95,7 +97,7 @@ static void tell_unit(struct barrier *barrier, struct question *question,
 	barrier->events->unit(barrier->owner, question->lun, fault);
 }
 
-/* The barrier itself, whose data do not matter. */
+/* Returns true if the current command is the barrier read itself, whose data is irrelevant. */
 static bool reads_block(const struct question *question)
 {
 	return question->machine.command.data_in_length > sizeof(question->page);
@@ -168,7 +170,10 @@ static void on_answer(struct barrier *barrier, const struct iscsi_task_result *r
 	step(barrier, question, &event);
 }
 
-/* Those that slept long enough, or found no room, get their turn. Returns when the next wakes up. */
+/*
+ * Sends the commands whose retry delay has expired or that were waiting for a free slot. Returns
+ * the time of the next retry.
+ */
 static uint64_t ask(struct barrier *barrier)
 {
 	const struct dsm_probe_event tick = { .kind = DSM_PROBE_TICK, .now_ms = now_ms(barrier) };
@@ -187,7 +192,7 @@ static uint64_t ask(struct barrier *barrier)
 	return next_ms;
 }
 
-/* ---- a turn ---- */
+/* ---- event handling ---- */
 
 static void on_event(struct barrier *barrier, const struct iscsi_event *event)
 {
@@ -265,7 +270,9 @@ static void turn(struct barrier *barrier)
 		next_ms = ask(barrier);
 	if (code == 0 && barrier->left > 0)
 		code = look_at_time(barrier, &fault);
-	/* The target reads the Logout before the close; its answer is not needed. */
+	/*
+	 * The target reads the Logout Request before it sees the close. The response is not needed.
+	 */
 	if (code == 0 && barrier->left == 0)
 		iscsi_session_logout(barrier->session, ISCSI_LOGOUT_CLOSE_SESSION);
 	if (code == 0)
@@ -294,7 +301,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- the start ---- */
+/* ---- setup ---- */
 
 static void prepare_questions(struct barrier *barrier, const struct barrier_unit *units,
 			      size_t count, uint64_t at_ms)

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A barrier on a socket of the manager's own: after a login with the ISID of a lost session it asks
- * each unit, by the machine of dsm-barrier.h, to finish what that session left behind. At the end it
- * logs out. Runs in the loop and never blocks.
+ * Runs a write drain (see proof.h) on a temporary connection that the manager owns, without the
+ * data plane.
+ *
+ * The caller has logged in with the ISID of a failed session. This module sends each LUN a barrier,
+ * an ORDERED read that completes only after the commands that the failed session left behind (state
+ * machine: dsm-barrier.h), and then logs out. It runs in the main event loop and never blocks.
  */
 #pragma once
 
@@ -15,37 +18,47 @@ struct fault;
 struct iscsi_negotiated;
 struct sd_event;
 
-/** A unit that may have older writes. */
+/** A LUN that may have unfinished writes from the failed session. */
 struct barrier_unit {
 	uint64_t lun;
-	uint32_t block_bytes; /* 0: not known */
+	uint32_t block_bytes; /* 0: unknown */
 };
 
 struct barrier_events {
-	/** The unit has a command that waits for what is older (@out), or none for now. */
+	/**
+	 * A command was sent to @lun (@out is true), or the LUN waits to retry and has none
+	 * outstanding.
+	 */
 	void (*out)(void *owner, uint64_t lun, bool out);
 	/**
-	 * All writes to the unit that are older than the login are over; or @fault says why this
-	 * port cannot tell. Once for each unit, unless the barrier ends before.
+	 * All writes to @lun from before the login have finished, or @fault says why this target
+	 * port cannot confirm that. Called once per LUN, unless the connection fails first.
 	 */
 	void (*unit)(void *owner, uint64_t lun, const struct fault *fault);
-	/** Every unit was told of; or @fault: the connection ended before. The barrier is gone. */
+	/**
+	 * Every LUN has been reported, or the connection failed first (@fault). The barrier is
+	 * already freed.
+	 */
 	void (*ended)(void *owner, const struct fault *fault);
 };
 
 /**
- * barrier_start - begin. Old writes may take as long as they like; a silent target ends it.
- * @fd: connected, in full-feature phase, nothing read beyond the login; taken in every case
- * @units: copied; 0 of them: the login alone was wanted
- * @silence_ms: a target that says nothing for so long is gone; 100 .. 600000
+ * barrier_start - start sending barriers. A barrier has no time limit as long as the target
+ * responds.
+ * @fd: connected, in full-feature phase, nothing read beyond the login; consumed even on failure
+ * @units: copied; if @count is 0, the session is only logged out
+ * @timeout_ms: the connection fails if the target sends nothing for this long; 100 .. 600000
  *
- * Returns 0 and *out, valid until ended(); or a negative errno in @fault. No callback is made from
- * inside.
+ * Returns 0 and *out, which is valid until ended() is called, or a negative errno in @fault. No
+ * callback runs before this function returns.
  */
 int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
 		  const struct barrier_unit *units, size_t count, uint32_t silence_ms,
 		  const struct barrier_events *events, void *owner, struct barrier **out,
 		  struct fault *fault);
 
-/** barrier_cancel - no callback comes any more; the connection is closed. NULL is allowed. */
+/**
+ * barrier_cancel - close the connection and free @barrier without further callbacks. NULL is
+ * allowed.
+ */
 void barrier_cancel(struct barrier *barrier);

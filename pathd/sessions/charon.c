@@ -14,9 +14,10 @@
 #include "pathd/cause.h"
 #include "vici.h"
 
-#define EXCHANGE_MS "14000" /* IKE asks three times in that; its pauses grow, so we rather begin anew */
-#define TALK_MS 20000       /* that, and something for the other steps */
-#define ANSWER_MAX 16384    /* our limit: a line of its log is the longest */
+/* time for three IKE attempts; restarting is faster than its growing backoff */
+#define EXCHANGE_MS "14000"
+#define TALK_MS 20000       /* EXCHANGE_MS plus time for the other steps */
+#define ANSWER_MAX 16384    /* our limit; the longest packet is a log line */
 #define NAME_SIZE (2 * INET6_ADDRSTRLEN + 16)
 
 enum step {
@@ -24,13 +25,13 @@ enum step {
 	STEP_LOAD_KEY,
 	STEP_LOAD_CONNECTION,
 	STEP_HEAR_LOG,
-	STEP_INITIATE, /* the last where keys are agreed on; else nothing shall stay: */
+	STEP_INITIATE, /* last step of a successful negotiation; the rest clean up */
 	STEP_END,
-	STEP_UNLOAD_CONNECTION, /* these two for each source */
+	STEP_UNLOAD_CONNECTION, /* this and STEP_TERMINATE run once per source */
 	STEP_UNLOAD_KEY,
 };
 
-/** In memory that no core dump has. */
+/** Allocated in memory that is excluded from core dumps. */
 struct charon_talk {
 	int fd;
 	sd_event_source *io;
@@ -38,17 +39,20 @@ struct charon_talk {
 	charon_done_fn done;
 	void *owner;
 	enum step step;
-	struct xfrm_sources sources; /* the last one is being dealt with */
+	struct xfrm_sources sources; /* the last entry is the current one */
 	union resolve_address portal;
-	struct secret key; /* length 0: all is to be forgotten */
-	const struct refusal *refusal; /* that its log told; or NULL */
+	struct secret key; /* length 0: unload everything */
+	const struct refusal *refusal; /* cause found in charon's log, or NULL */
 	struct fault fault;
 	struct vici_packet request;
 	size_t have;
 	uint8_t answer[ANSWER_MAX];
 };
 
-/* Its answer says only that it failed. Why is in its log, by the names of RFC 7296, 3.10.1. */
+/*
+ * charon's response reports only that the negotiation failed. The cause appears in its log, with
+ * the names from RFC 7296, 3.10.1.
+ */
 static const struct refusal {
 	const char *logged;
 	enum cause cause;
@@ -61,7 +65,7 @@ static const struct refusal {
 	{ "unable to install", CAUSE_IPSEC_KERNEL, "the kernel does not take the keys that were agreed on" },
 };
 
-/* ---- what is asked ---- */
+/* ---- requests ---- */
 
 static const char *host_text(const union resolve_address *address, char text[INET6_ADDRSTRLEN])
 {
@@ -72,7 +76,10 @@ static const char *host_text(const union resolve_address *address, char text[INE
 			 text, INET6_ADDRSTRLEN);
 }
 
-/* The same each time, as sockets are tied to it; and far from those that key daemons count up. */
+/*
+ * Derives the reqid from the name. It must be stable because sockets are pinned to it, and far from
+ * the values that IKE daemons assign sequentially.
+ */
 static uint32_t request_id(const char *name)
 {
 	uint32_t hash = 2166136261;
@@ -124,7 +131,7 @@ static void encode_step(struct charon_talk *talk)
 	case STEP_END:
 		vici_begin(request, VICI_REQUEST, "terminate");
 		vici_put(request, "ike", name);
-		vici_put(request, "force", "yes"); /* the other side may not answer */
+		vici_put(request, "force", "yes"); /* the peer may not respond */
 		break;
 	case STEP_LOAD_KEY:
 		vici_begin(request, VICI_REQUEST, "load-shared");
@@ -137,7 +144,7 @@ static void encode_step(struct charon_talk *talk)
 		vici_begin(request, VICI_REQUEST, "load-conn");
 		vici_open_section(request, name);
 		vici_put(request, "version", "2");
-		vici_put(request, "mobike", "no"); /* a path stays on its interface */
+		vici_put(request, "mobike", "no"); /* a path must stay on its interface */
 		vici_put_list(request, "local_addrs", source);
 		vici_put_list(request, "remote_addrs", portal);
 		put_side(request, "local", source);
@@ -172,7 +179,7 @@ static int lose(struct fault *fault, int error)
 			     strerror(error));
 }
 
-/* One small request is out at a time, so there is room for it. */
+/* Only one small request is outstanding at a time, so it always fits into the socket buffer. */
 static int ask(struct charon_talk *talk, enum step step, struct fault *fault)
 {
 	talk->step = step;
@@ -182,7 +189,7 @@ static int ask(struct charon_talk *talk, enum step step, struct fault *fault)
 	return 0;
 }
 
-/* ---- what is answered ---- */
+/* ---- responses ---- */
 
 static void note_failure(struct charon_talk *talk, const uint8_t *bytes, size_t size)
 {
@@ -200,7 +207,10 @@ static void note_failure(struct charon_talk *talk, const uint8_t *bytes, size_t 
 		fault_because(&talk->fault, CAUSE_IPSEC_FAILED, -EPROTO, "no IPsec keys were agreed on");
 }
 
-/* Returns false when nothing more is to be asked. To end what is not there fails, which is as good. */
+/*
+ * Selects the next step, or returns false if there is none. Errors from terminating or unloading
+ * are ignored, because the object may not exist.
+ */
 static bool choose_next(struct charon_talk *talk, const uint8_t *bytes, size_t size, enum step *next)
 {
 	*next = talk->step + 1;
@@ -216,7 +226,8 @@ static bool choose_next(struct charon_talk *talk, const uint8_t *bytes, size_t s
 	case STEP_UNLOAD_CONNECTION:
 		if (--talk->sources.count > 0)
 			*next = STEP_END;
-		return talk->key.length == 0; /* other sources may need the key */
+		/* after a failed negotiation, other sources may need the key */
+		return talk->key.length == 0;
 	case STEP_UNLOAD_KEY:
 		return false;
 	case STEP_END_OLD:
@@ -239,7 +250,7 @@ static bool take_packet(struct charon_talk *talk, const uint8_t *bytes, size_t s
 	return true;
 }
 
-/* Returns false at the end of the talk. */
+/* Returns false when the exchange has finished. */
 static bool take_packets(struct charon_talk *talk)
 {
 	while (talk->have >= VICI_LENGTH_BYTES) {
@@ -291,7 +302,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- life ---- */
+/* ---- start and cancellation ---- */
 
 void charon_cancel(struct charon_talk *talk)
 {
@@ -303,7 +314,10 @@ void charon_cancel(struct charon_talk *talk)
 	secret_memory_free(talk, sizeof(*talk));
 }
 
-/* One that hangs takes connections, or has no room for more. */
+/*
+ * Returns true if the connect error means that no usable charon exists. A hung one accepts the
+ * connection or has a full backlog.
+ */
 static bool is_absence(int error)
 {
 	return error == ENOENT || error == ECONNREFUSED || error == EACCES;

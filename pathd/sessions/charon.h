@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Asks strongSwan's key daemon for keys, over its control socket, in the loop and without waiting. No file
- * of its configuration is written: it may forget what it was told, and is told again when keys are missing.
+ * Client for charon, strongSwan's IKE daemon. Uses its VICI control socket from the main event loop
+ * and never blocks. No strongSwan configuration file is written, so charon may lose the
+ * configuration; pathd loads it again whenever keys are missing.
  */
 #pragma once
 
@@ -15,30 +16,34 @@ struct sd_event;
 #define CHARON_SOCKET "/run/charon.vici"
 #endif
 
-#define CHARON_ABSENT 1 /* none runs, or none that pathd may speak to: so none has a key of ours */
+#define CHARON_ABSENT 1 /* charon is not running or not accessible, so it has no key from pathd */
 
-/** Once, in the loop, never from inside the start. The talk is gone then. @fault: NULL: it worked */
+/**
+ * Called once from the event loop, never during the start call. The handle is invalid afterwards.
+ * @fault: NULL on success
+ */
 typedef void (*charon_done_fn)(void *owner, const struct fault *fault);
 
 /**
- * charon_agree - end what there is between @source and @portal, and agree on new keys: IKEv2, ESP in transport
- * mode, for TCP to that port.
- * @key: that both sides know; copied
+ * charon_negotiate - terminate any IKE SA between @source and @portal and negotiate new keys.
+ * @key: the pre-shared key; copied
  *
- * Returns 0 and *out, or a negative errno in @fault.
+ * Uses IKEv2 and ESP in transport mode, for TCP to the port of @portal. Returns 0 and *out, or a
+ * negative errno in @fault.
  */
 int charon_agree(struct sd_event *event, const union resolve_address *source,
 		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
 		 void *owner, struct charon_talk **out, struct fault *fault);
 
 /**
- * charon_forget - end what there is between @sources and @portal, and take the key back.
+ * charon_unload - terminate and unload the connections from @sources to @portal, and unload the
+ * pre-shared key.
  *
- * Returns as above; or CHARON_ABSENT, and no callback comes.
+ * Returns as charon_negotiate(), or CHARON_ABSENT, in which case @done is not called.
  */
 int charon_forget(struct sd_event *event, const struct xfrm_sources *sources,
 		  const union resolve_address *portal, charon_done_fn done, void *owner,
 		  struct charon_talk **out, struct fault *fault);
 
-/** charon_cancel - the callback will not come. NULL is allowed. */
+/** charon_cancel - abort the exchange without calling its callback. NULL is allowed. */
 void charon_cancel(struct charon_talk *talk);

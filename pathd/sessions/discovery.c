@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 #include "manager/timer.h"
 
-#define DISCOVERY_TOTAL_MS 60000 /* our limit for one portal's whole answer */
+#define DISCOVERY_TOTAL_MS 60000 /* our limit for a portal's complete response */
 #define RECEIVE_BYTES 16384
 
 struct discovery_run {
@@ -49,7 +49,7 @@ static void end_with(struct discovery_run *run, const struct fault *fault,
 	free_run(run);
 }
 
-/* @action: what the machine said; returns false when the run has ended (and is freed). */
+/* Handles the state machine's @action. Returns false if the run has finished and was freed. */
 static bool go_on(struct discovery_run *run, int action, const struct fault *fault)
 {
 	if (action < 0) {
@@ -63,7 +63,7 @@ static bool go_on(struct discovery_run *run, int action, const struct fault *fau
 	return true;
 }
 
-/* The peer is gone: after the complete answer that is no error. */
+/* Handles a closed connection, which is not an error once the response is complete. */
 static void on_lost(struct discovery_run *run)
 {
 	struct fault fault = { 0 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One SendTargets discovery over the network: login, question, answer, logout. */
+/* Runs one SendTargets discovery session: login, Text Request and Response, logout. */
 #pragma once
 
 #include <stdint.h>
@@ -10,17 +10,21 @@
 struct discovery_run;
 
 /**
- * Called once, in the loop, never from inside discovery_run_start(). The run is gone then.
- * @found: NULL when it failed; walk it with iscsi_discovery_next(); the owner's from now on
- * @retry: valid when it failed
+ * Called once from the event loop, never during discovery_run_start(). The run is invalid
+ * afterwards.
+ * @found: NULL on failure; the callee owns it and iterates with iscsi_discovery_next()
+ * @retry: valid on failure
  */
 typedef void (*discovery_done_fn)(void *owner, struct iscsi_discovery *found,
 				  enum iscsi_login_retry retry, const struct fault *fault);
 
-/** discovery_run_start - @plan with an empty target name. Returns 0 and *out, or -ENOMEM. */
+/**
+ * discovery_run_start - start a discovery. The target name in @plan must be empty. Returns 0 and
+ * *out, or -ENOMEM.
+ */
 int discovery_run_start(struct sd_event *event, struct pool *pool, const struct login_plan *plan,
 			discovery_done_fn done, void *owner, struct discovery_run **out,
 			struct fault *fault);
 
-/** discovery_run_cancel - the callback will not come. NULL is allowed. */
+/** discovery_run_cancel - abort the discovery without calling its callback. NULL is allowed. */
 void discovery_run_cancel(struct discovery_run *run);

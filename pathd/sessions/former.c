@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A secret changes at two ends, and nobody changes both at once. So the credentials of before stay beside the new
- * ones until those have let the session in: a target that refuses the ones may take the others. Where it is to
- * prove itself from now on, it gets no login without that. So it is with the node's name, which targets have lists of:
- * of who is let in, or of who is shown which units.
+ * Fallback to the previous CHAP credentials and initiator name.
+ *
+ * A secret cannot be changed on the host and on the target at the same instant. So the previous
+ * credentials are kept until a login with the new ones succeeds, and are tried if the target
+ * rejects the new ones. If the new credentials require mutual CHAP, there is no fallback to
+ * credentials without it.
+ *
+ * The initiator name is treated in the same way, because targets use it in access lists for logins
+ * and for LUN masking.
  */
 #include <errno.h>
 #include <string.h>
@@ -12,12 +17,15 @@
 #include "maps/maps.h"
 #include "sessions.h"
 
-/* What of before a login uses: a mask. */
+/* Bits of session_previous.way: the previous settings that a login uses. */
 enum { CREDENTIALS = 1, NAME = 2, WAYS = 4 };
 
 /* ---- credentials ---- */
 
-/* The oldest stay: what came after them has not let us in, or they would be gone. */
+/*
+ * If a fallback already exists, it is kept: the credentials set since then have never been
+ * accepted, or it would have been discarded.
+ */
 void former_remember(struct session *session, const struct store_options *options)
 {
 	struct session_former *former = &session->former;
@@ -86,11 +94,11 @@ void former_on_target_secret(struct manager *manager, const struct secret_sealed
 		if (next->length > 0)
 			former_remember(session, &options);
 		else
-			set_options(session, &options); /* it goes on with that as its own */
+			set_options(session, &options); /* keep the old default as its own secret */
 	}
 }
 
-/* Its target may have the secret that the file had before the daemon was started. */
+/* The target may still use the secret that the file contained before the daemon started. */
 void former_recall(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
@@ -125,9 +133,12 @@ void former_apply(const struct session *session, struct store_options *options)
 		       sizeof(options->credentials));
 }
 
-/* ---- the node's name ---- */
+/* ---- initiator name ---- */
 
-/* Are units of its target in maps, or (@with_keys) in some that are reserved? */
+/*
+ * Returns true if a map uses the session's target. With @with_keys, only maps with a registration
+ * count.
+ */
 static bool has_units(const struct session *session, bool with_keys)
 {
 	const struct map_record *record;
@@ -151,7 +162,10 @@ int former_take_name(struct session *session, struct fault *fault)
 	const char *name = former->way & NAME ? former->name :
 						options_initiator(session->nexus.manager, session->options);
 
-	/* The target knows our keys, and writes that it may still have, by the name, too. */
+	/*
+	 * Do not rename during a drain or with registered keys: the target associates both with the
+	 * name.
+	 */
 	if (strcmp(name, now) == 0 || session->proof || session->identity.isid_pending ||
 	    has_units(session, true))
 		return 0;
@@ -215,11 +229,17 @@ bool former_try(struct session *session, enum iscsi_login_retry retry, const str
 	struct session_former *former = &session->former;
 	const unsigned int refused = former->way;
 
-	/* Some targets say no word to who is not let in, and hang up. Else it was not about who we are. */
+	/*
+	 * Some targets reject an initiator by closing the connection without a response. Other
+	 * transient errors are unrelated to the name and credentials.
+	 */
 	if (retry == ISCSI_LOGIN_RETRY_SOON && fault->code != -ECONNRESET)
 		return false;
 	while (++former->way < WAYS)
-		/* To a name that is not on its list a target may say that it is not there. */
+		/*
+		 * A target may report "not found" to an initiator name that is not in its access
+		 * list.
+		 */
 		if (has_way(session, former->way) &&
 		    (retry != ISCSI_LOGIN_RETRY_LATER || (former->way ^ refused) & NAME))
 			return true;

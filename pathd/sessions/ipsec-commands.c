@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * IPsec is given to a portal, and taken from it, one command at a time. The store has it for longer than the kernel:
- * a daemon that dies in between leaves no guard that the next one does not know.
+ * Commands that enable and disable IPsec for a portal, one at a time. The database record is
+ * written before the kernel is changed and deleted afterwards, so a crash never leaves a drop
+ * policy that the next daemon does not know.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -19,8 +20,8 @@ struct ipsec_change {
 	struct manager *manager;
 	struct command *command;
 	struct store_ipsec stored;
-	struct ipsec_portal *portal; /* that is removed */
-	struct ipsec_wait wait;      /* for one that is added */
+	struct ipsec_portal *portal; /* the portal being removed */
+	struct ipsec_wait wait;      /* used when adding a portal */
 };
 
 static int read_address(const char *text, struct iscsi_address *out, union resolve_address *numeric,
@@ -48,7 +49,10 @@ static int check_turn(const struct manager *manager, struct fault *fault)
 	return 0;
 }
 
-/* They stay out until the other side has changed, too, and may be a map's last. */
+/*
+ * Fails if sessions use the portal. They would stay down until the target is reconfigured too, and
+ * may be the last paths of a map.
+ */
 static int check_sessions(const struct ipsec_portal *portal, const char *then, struct fault *fault)
 {
 	const struct session *session;
@@ -95,7 +99,7 @@ static void on_added(void *owner, int code, const struct fault *fault)
 		portal = ipsec_portal_new(manager, &change->stored);
 	if (portal) {
 		portal->stored.key = change->stored.key;
-		portal->doubted = true; /* a new key is tried at once, where that harms no session */
+		portal->doubted = true; /* try a new key now, unless a session uses the old SA */
 		ipsec_drop_plain(manager);
 	}
 	change->wait.done = on_protection;
@@ -107,7 +111,10 @@ static void on_added(void *owner, int code, const struct fault *fault)
 	command_release(change->command);
 }
 
-/* A boot would go there in plain text, and the key daemon would wait for the disk that waits for its keys. */
+/*
+ * Refuses IPsec for a portal that provides a system disk. The boot would connect to it unencrypted,
+ * and the IKE daemon could block on a disk that is waiting for its keys.
+ */
 static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
 {
 	const struct session *session;
@@ -123,7 +130,7 @@ static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
 	return 0;
 }
 
-/* Keys are agreed on between addresses. */
+/* Only one port per address can have IPsec, because keys are negotiated between addresses. */
 static int check_new(const struct ipsec_portal *wanted, bool force, struct fault *fault)
 {
 	const struct ipsec_portal *portal;
@@ -174,7 +181,7 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 
 /* ---- removing ---- */
 
-/* Their sockets are tied to keys that are gone. */
+/* Reconnects the sessions, whose sockets are pinned to keys that no longer exist. */
 static void drop_sessions(const struct ipsec_portal *portal)
 {
 	struct session *session, *after;
@@ -203,7 +210,10 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	command_release(change->command);
 }
 
-/* A daemon that has no right to take a guard away had none to put one there. */
+/*
+ * -EPERM and -EPROTONOSUPPORT are ignored: a daemon that cannot remove a drop policy could not have
+ * installed one.
+ */
 static void on_left(void *owner, const struct fault *fault)
 {
 	struct ipsec_change *change = owner;

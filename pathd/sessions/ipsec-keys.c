@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Before each connection to a protected portal the kernel is asked what would become of its packets. Where a policy
- * encrypts them, that is used, whoever made it. Else the key daemon is asked for keys, and the kernel again. So there is
- * nothing to keep in step with a key daemon that ends, starts or forgets.
+ * Provides IPsec keys on demand. Before each connection to an IPsec portal, pathd looks up the
+ * kernel policy for its packets. A policy that encrypts them is used, whichever program installed
+ * it. Otherwise pathd has the IKE daemon negotiate keys and repeats the lookup. No state therefore
+ * needs to be synchronized with an IKE daemon that stops, restarts or loses its configuration.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,27 +17,30 @@
 #include "pathd/state/pool.h"
 #include "sessions.h"
 
-/* Our limit. A portal that was restarted drops what comes with the old keys; IKE would take minutes to notice. */
+/*
+ * Our limit: after this long without a response, the keys are considered stale. A restarted portal
+ * drops packets that use the old keys, and IKE would take minutes to notice.
+ */
 #define DOUBT_MS 10000
 
 static const struct fault no_memory = { .code = -ENOMEM, .text = "no memory to look for IPsec" };
 
-/** A question to the kernel. Owned by the pool. */
+/** An XFRM request to the kernel. Owned by the pool. */
 struct ipsec_look {
 	struct pool_job job;
-	struct ipsec_portal *portal; /* NULL: nobody wants to know any more */
+	struct ipsec_portal *portal; /* NULL: the result is no longer needed */
 	union resolve_address address;
 	char from[PLANE_FROM_SIZE];
 	union resolve_address source;
-	char interface[IF_NAMESIZE]; /* that has it; "": not known */
+	char interface[IF_NAMESIZE]; /* interface of ->source; "": unknown */
 	struct xfrm_protection protection;
 	struct xfrm_sources sources;
 	struct fault fault;
 };
 
-/* ---- in the pool ---- */
+/* ---- in the worker thread ---- */
 
-/* Connecting a datagram socket sends nothing: it asks for the route. */
+/* Connecting a datagram socket sends nothing. It only performs the route lookup. */
 static int find_source(struct ipsec_look *look)
 {
 	cleanup(closep) int fd = socket(look->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -66,7 +70,7 @@ static void find_sources(struct pool_job *job)
 	xfrm_own_sources(&look->address, &look->sources, &look->fault);
 }
 
-/* The guard goes last: a removal that fails lets no plain text pass. */
+/* The drop policy is removed last, so that a failed removal does not allow unencrypted traffic. */
 static void remove_policies(struct pool_job *job)
 {
 	struct ipsec_look *look = container_of(job, struct ipsec_look, job);
@@ -97,7 +101,7 @@ void ipsec_run_stop(struct ipsec_portal *portal)
 	charon_cancel(take(portal->run.talk));
 }
 
-/* ---- leaving ---- */
+/* ---- teardown ---- */
 
 static void on_policies_removed(struct pool_job *job)
 {
@@ -110,7 +114,10 @@ static void on_policies_removed(struct pool_job *job)
 	portal->on_left(portal->leaver, look->fault.code < 0 ? &look->fault : NULL);
 }
 
-/* A key daemon that is not there has nothing to forget; but if it was killed, its policies are in the kernel for good. */
+/*
+ * An IKE daemon that is not running has nothing to unload. But if it was killed, its policies are
+ * still in the kernel and must be removed here.
+ */
 static void on_forgotten(void *owner, const struct fault *fault)
 {
 	struct ipsec_portal *portal = owner;
@@ -150,7 +157,10 @@ static void on_sources_found(struct pool_job *job)
 int ipsec_leave(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
 		void *owner)
 {
-	/* What is out might bring back guard or keys: it ends first. */
+	/*
+	 * A pending request could reinstall the drop policy or the keys, so the teardown starts
+	 * after it.
+	 */
 	if (!portal->run.look && !portal->run.talk && submit(portal, find_sources, on_sources_found) < 0)
 		return -ENOMEM;
 	portal->on_left = on_left;
@@ -187,7 +197,10 @@ static void set_state(struct ipsec_portal *portal, enum ipsec_state state, const
 			    state == IPSEC_OTHERS ? " that others have set up" : "");
 }
 
-/* Who hears it may stop others, or wait anew. */
+/*
+ * Completes the waiters for the current interface. A callback may cancel other waiters or wait
+ * again.
+ */
 static void answer(struct ipsec_portal *portal, const struct xfrm_protection *protection,
 		   const struct fault *fault)
 {
@@ -207,7 +220,10 @@ static void answer(struct ipsec_portal *portal, const struct xfrm_protection *pr
 	}
 }
 
-/* Those who leave by another interface are next. Short of memory they wait until their time is over. */
+/*
+ * Starts a pending teardown, or serves the waiters for another interface. If memory runs out, they
+ * time out.
+ */
 static void go_on(struct ipsec_portal *portal)
 {
 	if (portal->on_left && submit(portal, find_sources, on_sources_found) < 0)
@@ -253,7 +269,7 @@ static int agree(struct ipsec_portal *portal, const union resolve_address *sourc
 			    fault);
 }
 
-/* Keys are between two addresses: one that is bound and one that follows the routes may share them. */
+/* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
 static bool shares_keys(const struct session *session, const struct ipsec_look *look)
 {
 	return ipsec_carries(look->portal, session) &&
@@ -261,7 +277,7 @@ static bool shares_keys(const struct session *session, const struct ipsec_look *
 		(*look->interface && strcmp(session->link.interface, look->interface) == 0));
 }
 
-/* Keys that carry a session are good, whatever keeps a new one out. */
+/* Keys that a logged-in session uses are valid, even if new connections fail. */
 static bool are_stale(struct ipsec_portal *portal, const struct ipsec_look *look)
 {
 	const struct session *session;
@@ -286,7 +302,8 @@ static void on_looked(struct pool_job *job)
 		return;
 	portal->run.look = NULL;
 	if (look->fault.code < 0 && look->fault.cause != CAUSE_IPSEC_KERNEL) {
-		answer(portal, NULL, &look->fault); /* of one way there, which says nothing of IPsec */
+		/* a routing error, which says nothing about IPsec */
+		answer(portal, NULL, &look->fault);
 		go_on(portal);
 	} else if (look->fault.code < 0) {
 		end_run(portal, NULL, &look->fault);
@@ -304,7 +321,7 @@ void ipsec_look(struct ipsec_portal *portal)
 	begin_run(portal, "");
 }
 
-/* ---- who wants to connect ---- */
+/* ---- waiters ---- */
 
 int ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait)
 {

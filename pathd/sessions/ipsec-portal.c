@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which portals and sessions need IPsec, and what people see of them. */
+/* The list of IPsec portals, their matching to sessions, and their status output. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <stdlib.h>
@@ -11,9 +11,9 @@
 #include "pathd/state/pool.h"
 #include "sessions.h"
 
-#define END_WAIT_MS 2000 /* our limit: for a question that the kernel has still */
+#define END_WAIT_MS 2000 /* our limit for a pending kernel request at exit */
 
-/* ::ffff:192.0.2.1 leaves as 192.0.2.1. */
+/* Converts an IPv4-mapped address, because packets to ::ffff:192.0.2.1 are sent to 192.0.2.1. */
 static union resolve_address unmapped(const union resolve_address *address)
 {
 	union resolve_address plain = { .in = { .sin_family = AF_INET, .sin_port = address->in6.sin6_port } };
@@ -50,7 +50,10 @@ struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_add
 	return NULL;
 }
 
-/* A name stands for where it was reached last, and for all that a name server said of it last. */
+/*
+ * A host name matches the address at which it was last reached, and all addresses from its last
+ * resolution.
+ */
 static bool is_at(const struct ipsec_portal *portal, const struct iscsi_address *address)
 {
 	const struct known_hosts *hosts = &portal->manager->hosts;
@@ -104,7 +107,7 @@ void ipsec_drop_plain(struct manager *manager)
 				manager_session_drop(manager, session->nexus.id, NULL);
 }
 
-/* ---- life ---- */
+/* ---- creation and destruction ---- */
 
 struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored)
 {
@@ -150,7 +153,10 @@ int ipsec_load(struct manager *manager, const struct store_image *image, struct 
 		if (!portal)
 			return fault_set(fault, -ENOMEM, "cannot load that %s needs IPsec",
 					 image->ipsecs[i].address.host);
-		/* Sessions may be in the kernel already. What fails here fails in the look, too, and is told. */
+		/*
+		 * Install the drop policy now, because the kernel may already have sessions.
+		 * ipsec_check() reports any error.
+		 */
 		portal->was_guarded = xfrm_guard(&portal->address, true, NULL) == 0;
 		ipsec_look(portal);
 	}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * IPsec for a portal. Two things keep plain text from it, and neither needs a key daemon or pathd to be there:
- * each connection is tied to ESP before it is made, and a guard in the kernel drops what no policy protects.
+ * IPsec for portals. Two mechanisms prevent unencrypted traffic, and both work even if the IKE
+ * daemon or pathd is not running: each socket is pinned to ESP before it connects, and a drop
+ * policy in the kernel discards packets that no other policy protects.
  */
 #pragma once
 
@@ -15,30 +16,38 @@ struct ipsec_look;
 struct manager;
 struct session;
 
-/** Somebody who wants to connect. Embedded by its owner; zeroed: it does not wait. */
+/**
+ * A request to wait for IPsec protection before connecting. Embedded in its owner; idle when
+ * zeroed.
+ */
 struct ipsec_wait {
 	struct list node;
-	struct ipsec_portal *portal; /* NULL: it does not wait */
+	struct ipsec_portal *portal; /* NULL: not waiting */
 	char from[PLANE_FROM_SIZE];
-	/** Once, never from inside ipsec_wait_start(). One of the two is NULL. */
+	/**
+	 * Called once, never during ipsec_wait_start(). Exactly one of @protection and @fault is
+	 * NULL.
+	 */
 	void (*done)(struct ipsec_wait *wait, const struct xfrm_protection *protection,
 		     const struct fault *fault);
 };
 
-/** What was found when somebody wanted to connect last. */
+/** Result of the most recent check of a portal's protection. */
 enum ipsec_state {
-	IPSEC_IDLE, /* no keys, and nobody has wanted any */
+	IPSEC_IDLE, /* no keys exist, and no connection has needed any */
 	IPSEC_OWN,
 	IPSEC_OTHERS,
 	IPSEC_FAILED,
 };
 
-/** One question at a time is out for a portal, to the kernel or to the key daemon. */
+/**
+ * The portal's pending request, to the kernel or to the IKE daemon. There is at most one at a time.
+ */
 struct ipsec_run {
 	struct ipsec_look *look;
 	struct charon_talk *talk;
-	char from[PLANE_FROM_SIZE]; /* for whom */
-	bool agreed;                /* on new keys */
+	char from[PLANE_FROM_SIZE]; /* outgoing interface that the request is for */
+	bool agreed;                /* new keys were negotiated in this run */
 };
 
 struct ipsec_portal {
@@ -51,68 +60,90 @@ struct ipsec_portal {
 	struct fault fault; /* valid when FAILED */
 	struct list waits;
 	struct ipsec_run run;
-	uint64_t silent_since_ms; /* no connection was answered; 0: the last one was */
-	bool doubted;             /* the portal may not know our keys any more */
-	bool was_guarded;         /* when the daemon started */
-	void (*on_left)(void *owner, const struct fault *fault); /* NULL: it is not being removed */
+	uint64_t silent_since_ms; /* since when connects get no response; 0: the last one got one */
+	bool doubted;             /* the portal may have lost our keys */
+	bool was_guarded;         /* the drop policy existed when the daemon started */
+	void (*on_left)(void *owner, const struct fault *fault); /* NULL: no removal in progress */
 	void *leaver;
 };
 
 /* ---- ipsec-portal.c ---- */
 
-/** ipsec_load - before any connection is made or taken over. Blocks (set-up). */
+/**
+ * ipsec_load - load the stored IPsec portals and install their drop policies. Call it during
+ * startup, before any connection is made or adopted. Blocks.
+ */
 int ipsec_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 void ipsec_free(struct manager *manager);
 
-/** ipsec_portal_new - NULL: no memory or thread, or no numeric address. */
+/**
+ * ipsec_portal_new - add a portal. Returns NULL if memory or a thread is lacking, or the address is
+ * not numeric.
+ */
 struct ipsec_portal *ipsec_portal_new(struct manager *manager, const struct store_ipsec *stored);
 
-/** ipsec_portal_free - who waits hears that it failed. */
+/** ipsec_portal_free - free @portal. Its waiters fail with -ECANCELED. */
 void ipsec_portal_free(struct ipsec_portal *portal);
 
-/** ipsec_find - the one at this address and port, however the address is written; or NULL. */
+/**
+ * ipsec_find - return the IPsec portal at this address and port, or NULL. IPv4-mapped addresses
+ * match too.
+ */
 struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_address *address);
 
-/** ipsec_find_named - the same; a name stands for each address that is known of it. */
+/**
+ * ipsec_find_named - like ipsec_find(), but a host name matches through any of its cached
+ * addresses.
+ */
 struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscsi_address *address);
 
-/** ipsec_concerns - is the session one to this portal, or was it sent there? */
+/** ipsec_applies_to - return true if @session is configured for @portal or was redirected to it. */
 bool ipsec_concerns(const struct ipsec_portal *portal, const struct session *session);
 
-/** ipsec_carries - is the session logged in, and is this the portal where its login ended? */
+/** ipsec_is_peer_of - return true if @session is logged in and its connection ends at @portal. */
 bool ipsec_carries(const struct ipsec_portal *portal, const struct session *session);
 
-/** ipsec_drop_plain - sessions that are in without IPsec, and must not be, log in anew. */
+/**
+ * ipsec_drop_plain - force a reconnect of the sessions that require IPsec but are logged in without
+ * it.
+ */
 void ipsec_drop_plain(struct manager *manager);
 
 /* ---- ipsec-keys.c ---- */
 
 /**
- * ipsec_wait_start - find out what protects a connection that leaves by @from; have keys agreed on if nothing
- * does. ->done is set by the caller. Returns 0 or -ENOMEM.
+ * ipsec_wait_start - look up the IPsec policy for a connection through the interface @from, and
+ * negotiate keys if there is none.
+ *
+ * The caller sets @wait->done. Returns 0 or -ENOMEM.
  */
 int ipsec_wait_start(struct ipsec_portal *portal, const char *from, struct ipsec_wait *wait);
 
-/** ipsec_wait_stop - the callback will not come; the exchange of keys goes on. It need not wait. */
+/** ipsec_wait_stop - cancel the callback; a key exchange continues. An idle @wait is allowed. */
 void ipsec_wait_stop(struct ipsec_wait *wait);
 
-/** ipsec_wait_explain - to somebody who cannot wait any longer. Returns the code. */
+/** ipsec_wait_explain - fill @fault for a waiter that has timed out. Returns the negative errno. */
 int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault);
 
-/** ipsec_on_connect - a connection that was begun at @began_ms was @answered, if only refused; or never. */
+/**
+ * ipsec_on_connect - record the result of a connect, in order to detect stale keys.
+ * @answered: the portal accepted or refused the connection; false if it did not respond
+ * @began_ms: when the connect started
+ */
 void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began_ms);
 
-/** ipsec_look - only see how it is, and that the guard is there. */
+/** ipsec_check - refresh the portal's state and make sure that its drop policy is installed. */
 void ipsec_look(struct ipsec_portal *portal);
 
 /**
- * ipsec_leave - take guard and keys away; nobody connects from now on, until ->on_left is NULL again.
- * @on_left: once, never from inside; its fault, or NULL, says that guard or key may be there still
+ * ipsec_teardown - remove the portal's keys and drop policy.
+ * @on_left: called once, never during this call; an error means that the drop policy or the key may
+ *   remain
  *
- * Returns 0 or -ENOMEM.
+ * No connection to the portal is made until @portal->on_left is NULL again. Returns 0 or -ENOMEM.
  */
 int ipsec_leave(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
 		void *owner);
 
-/** ipsec_run_stop - nothing that is out is heard of any more. */
+/** ipsec_run_stop - abandon the pending request; its result is ignored. */
 void ipsec_run_stop(struct ipsec_portal *portal);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* iSNS servers: added and removed by command, stored first. */
+/* Commands that add, remove and refresh iSNS servers. A change is stored before it takes effect. */
 #include <errno.h>
 
 #include "base/cleanup.h"

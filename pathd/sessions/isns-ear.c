@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The port at which one iSNS server tells of changes. Nothing that is said there is believed: it is asked. */
+/*
+ * Listens for state change notifications (SCN) from one iSNS server. Their content is not trusted:
+ * a notification only triggers a new query.
+ */
 #include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -11,16 +14,16 @@
 
 struct isns_call {
 	struct isns_ear *ear;
-	sd_event_source *socket; /* owns the descriptor; NULL: the place is free */
+	sd_event_source *socket; /* owns the descriptor; NULL: unused slot */
 	struct isns_wire *wire;
 };
 
 struct isns_ear {
-	sd_event_source *socket; /* owns the descriptor; NULL: it has failed */
+	sd_event_source *socket; /* owns the descriptor; NULL: accept4() has failed */
 	union resolve_address local;
 	union resolve_address server;
 	struct isns_call calls[CALLS_MAX];
-	size_t oldest; /* gives way to the next */
+	size_t oldest; /* slot that the next connection replaces */
 	void (*news)(void *owner);
 	void *owner;
 };
@@ -68,13 +71,16 @@ static int on_accept(sd_event_source *source, int listener, uint32_t events, voi
 	socklen_t length = sizeof(peer);
 	cleanup(closep) int fd = accept4(listener, &peer.any, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
-	/* It would stay readable, and the loop never rest. The next visit opens another. */
+	/*
+	 * The socket would stay readable and make the event loop spin. The next query opens a new
+	 * listener.
+	 */
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM))
 		sd_event_source_disable_unref(take(ear->socket));
 	if (fd < 0 || !is_same_host(&peer, &ear->server))
 		return 0;
 	if (call->socket)
-		ear->news(ear->owner); /* it may not have been heard yet */
+		ear->news(ear->owner); /* the replaced connection may have an unread SCN */
 	hang_up(call);
 	ear->oldest = (ear->oldest + 1) % CALLS_MAX;
 	call->ear = ear;
@@ -97,7 +103,7 @@ struct isns_ear *isns_ear_new(struct sd_event *event, const union resolve_addres
 	if (!ear || fd < 0)
 		return NULL;
 	*ear = (struct isns_ear){ .local = *local, .server = *server, .news = news, .owner = owner };
-	ear->local.in.sin_port = 0; /* IPv6 has it in the same place */
+	ear->local.in.sin_port = 0; /* sin6_port has the same offset */
 	if (bind(fd, &ear->local.any, length) < 0 || listen(fd, SOMAXCONN) < 0 ||
 	    getsockname(fd, &ear->local.any, &length) < 0 ||
 	    sd_event_add_io(event, &ear->socket, fd, EPOLLIN, on_accept, ear) < 0)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One visit to an iSNS server: its name, a connection to one of its addresses, the bytes, the time. */
+/*
+ * Runs one query of an iSNS server: name resolution, connection to one of its addresses, data
+ * transfer and timeouts.
+ */
 #include <errno.h>
 #include <net/if.h>
 #include <sys/epoll.h>
@@ -8,7 +11,8 @@
 #include "isns-sockets.h"
 #include "manager/timer.h"
 
-#define VISIT_MAX_MS 600000 /* our limit: a server that answers each request at the last moment */
+/* our limit, for a server that answers each request just before its timeout */
+#define VISIT_MAX_MS 600000
 
 struct isns_run {
 	struct list node;
@@ -94,9 +98,9 @@ static void give_time(struct isns_run *run)
 	timer_set(run->timer, MIN_OF(loop_now_ms(run->event) + run->plan.timeout_ms, run->end_ms));
 }
 
-/* ---- talking ---- */
+/* ---- data transfer ---- */
 
-/* Returns an isns_visit_action, or a negative errno. */
+/* Returns an isns_query_action, or a negative errno. */
 static int talk(struct isns_run *run, struct fault *fault)
 {
 	struct isns_wire *wire = isns_visit_wire(run->visit);
@@ -149,7 +153,9 @@ static int dial(struct isns_run *run, union resolve_address *address)
 	return 0;
 }
 
-/* @code: of the address before */
+/*
+ * Connects to the next address. @code is the error of the previous one, reported if none is left.
+ */
 static void dial_next(struct isns_run *run, int code)
 {
 	struct fault fault;
@@ -246,7 +252,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 		return -ENOMEM;
 	if (resolve_numeric(server->host, server->port, &run->addresses[0]) == 0) {
 		run->address_count = 1;
-		timer_set(run->timer, 0); /* dials */
+		timer_set(run->timer, 0); /* on_timer() starts the connect */
 	} else {
 		run->resolve = resolve_start(pool, server->host, server->port, on_resolved, run);
 		give_time(run);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An iSNS server is a portal that is asked in another way, and more often: when it tells of a change, and
- * before it would forget this node. Each visit asks for everything, so a change that was not heard of is
- * found by the next.
+ * iSNS servers as discovery portals. Unlike a SendTargets portal, a server is also queried when it
+ * reports a change and before this node's registration would expire. Each query fetches the
+ * complete list, so the next query makes up for a missed notification.
  */
 #include <errno.h>
 #include <json-c/json.h>
@@ -16,22 +16,22 @@
 #include "sessions.h"
 
 /* Our limits. */
-#define GATHER_MS 1000      /* an array that starts is one notification for each of its targets */
-#define PERIOD_MIN_S 4      /* whatever the server says */
+#define GATHER_MS 1000      /* a starting array causes one notification per target */
+#define PERIOD_MIN_S 4      /* bounds for the registration period that the server reports */
 #define PERIOD_MAX_S 3600
-#define PERIOD_USUAL_S 900  /* where it says none. RFC 4171, 2.4 */
+#define PERIOD_USUAL_S 900  /* if the server reports none; RFC 4171, 2.4 */
 #define VISIT_AFTER_MAX_MS 300000U
 
 struct isns_server {
 	struct isns_run *run;       /* or NULL */
 	struct isns_ear *ear;       /* or NULL */
-	char name[ISCSI_NAME_SIZE]; /* of this node at the last visit; "": there was none */
-	struct isns_visit_summary last; /* of the last one that finished */
-	bool registered;            /* with that name and ear, for all that is known */
-	bool news;                  /* since the last visit began */
-	bool forgot;                /* this node, and no list has come since */
-	uint32_t doubted;           /* the last answer before it forgot, */
-	uint64_t doubted_until_ms;  /* whose targets stay so long; 0: none do */
+	char name[ISCSI_NAME_SIZE]; /* initiator name at the last query; "": no query yet */
+	struct isns_visit_summary last; /* of the last completed query */
+	bool registered;            /* believed to be registered with that name and listener */
+	bool news;                  /* a change was reported since the last query began */
+	bool forgot; /* the server lost our registration; no list was received since */
+	uint32_t doubted;           /* number of the last result before that loss */
+	uint64_t doubted_until_ms;  /* its targets are kept until then; 0: none are */
 };
 
 struct isns_server *isns_server_new(void)
@@ -92,7 +92,7 @@ void isns_servers_on_name(struct manager *manager)
 			on_news(portal);
 }
 
-/* ---- visits ---- */
+/* ---- queries ---- */
 
 static int start_run(struct portal *portal, const struct isns_run_ops *ops, bool leave,
 		     struct isns_run **out, struct fault *fault)
@@ -111,7 +111,9 @@ static int start_run(struct portal *portal, const struct isns_run_ops *ops, bool
 			      fault);
 }
 
-/* Nobody waits for it: a server that does not hear it forgets this node by itself. */
+/*
+ * The result is ignored, because the registration expires anyway if the server misses the request.
+ */
 void isns_server_leave(struct portal *portal)
 {
 	static const struct isns_run_ops nobody = { 0 };
@@ -138,8 +140,9 @@ static void on_connected(void *owner, const union resolve_address *local,
 }
 
 /*
- * A server that has lost this node may have lost the targets, too, which notice that within a period. Until
- * then those of before stay; but who asks by command gets what the server says now.
+ * A server that has lost this node's registration may have lost those of the targets too, which
+ * register again within one period. Until then the previous targets are kept, unless a command
+ * requested this query.
  */
 static void choose_spared(struct portal *portal)
 {
@@ -171,7 +174,7 @@ static void take_list(struct portal *portal, struct isns_visit *visit)
 			    "changes are found late: %s", summary->refusal);
 	server->last = *summary;
 	server->registered = summary->registered;
-	if (!summary->registered) /* perhaps for its port, which an entity of before still has */
+	if (!summary->registered) /* possibly because an old entity still has the listener's port */
 		isns_ear_free(take(server->ear));
 	choose_spared(portal);
 	if (same && portal->spared_below >= spared_before) {
@@ -215,7 +218,8 @@ void isns_server_ask(struct portal *portal)
 	if (strcmp(server->name, portal->manager->node.name) != 0) {
 		isns_server_leave(portal);
 		server->last.registered = false;
-		isns_ear_free(take(server->ear)); /* its port belongs to the name of before */
+		/* its port is registered under the previous name */
+		isns_ear_free(take(server->ear));
 		memcpy(server->name, portal->manager->node.name, sizeof(server->name));
 	}
 	server->news = false;

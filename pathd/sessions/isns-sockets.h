@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The connections of iSNS in the loop: to a server (isns-run.c), and from it (isns-ear.c). Nothing blocks. */
+/*
+ * Non-blocking iSNS connections in the main event loop: queries to a server (isns-run.c), and state
+ * change notifications (SCN) from it (isns-ear.c).
+ */
 #pragma once
 
 #include <systemd/sd-event.h>
@@ -8,63 +11,79 @@
 #include "pathd/isns.h"
 #include "state/resolve.h"
 
-#define ISNS_READS_MAX 32 /* of one connection in one turn of the loop */
+#define ISNS_READS_MAX 32 /* per connection and event loop iteration */
 
-/** isns_send - what @wire has, as far as the socket takes it; @source then waits for what comes next. 0 or -errno */
+/**
+ * isns_send - send as much of @wire's pending output as the socket accepts, and set the events that
+ * @source waits for next. Returns 0 or a negative errno.
+ */
 int isns_send(sd_event_source *source, struct isns_wire *wire);
 
-/** isns_read - what @wire wants. Returns the bytes read, 0: not now, or -errno; the end is -ECONNRESET. */
+/**
+ * isns_read - read at most the number of bytes that @wire expects. Returns the number read, 0 if
+ * none can be read now, or a negative errno (-ECONNRESET at end of file).
+ */
 ssize_t isns_read(sd_event_source *source, const struct isns_wire *wire, uint8_t *bytes, size_t size);
 
-/** As iSNS writes it: IPv4 as ::ffff:a.b.c.d. */
+/** Encodes @address in iSNS format, where IPv4 is ::ffff:a.b.c.d. */
 void isns_host_encode(const union resolve_address *address, uint8_t out[16]);
 
-/* ---- a visit ---- */
+/* ---- queries ---- */
 
 struct isns_run;
 
-/** Called from the loop, never from inside isns_run_start(). */
+/** Callbacks from the event loop, never during isns_run_start(). */
 struct isns_run_ops {
-	/** Optional. The connection is there: the last moment to change @config. */
+	/** Optional. The connection is established. This is the last chance to change @config. */
 	void (*connected)(void *owner, const union resolve_address *local,
 			  const union resolve_address *server, struct isns_visit_config *config);
-	/** Optional. The server has told of a change. Must not cancel the run. */
+	/** Optional. The server has reported a change. Must not cancel the run. */
 	void (*news)(void *owner);
-	/** Optional; the run is gone after it. @visit: borrowed; NULL: nobody was there. @fault NULL: finished */
+	/**
+	 * Optional. The run is freed after this call.
+	 * @visit: the query, borrowed; NULL if no connection was established
+	 * @fault: NULL on success
+	 */
 	void (*done)(void *owner, struct isns_visit *visit, const struct fault *fault);
 };
 
 struct isns_run_plan {
 	struct iscsi_address server;
 	struct isns_visit_config config;
-	uint32_t timeout_ms; /* for the name, each connection, and each answer */
+	uint32_t timeout_ms; /* for name resolution, each connect and each response */
 	const struct isns_run_ops *ops;
 	void *owner;
 };
 
-/** isns_run_start - @runs: it is in this list while it lasts. Returns 0 and *out, or -errno in @fault. */
+/**
+ * isns_run_start - connect to an iSNS server and run one query.
+ * @runs: list that holds the run until it finishes
+ *
+ * Returns 0 and *out, or a negative errno in @fault.
+ */
 int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_run_plan *plan,
 		   struct list *runs, struct isns_run **out, struct fault *fault);
 
-/** Nothing is called any more. NULL is allowed. */
+/** Aborts and frees @run without further callbacks. NULL is allowed. */
 void isns_run_cancel(struct isns_run *run);
 void isns_runs_cancel(struct list *runs);
 
-/* ---- where a server tells of changes ---- */
+/* ---- SCN listener ---- */
 
 struct isns_ear;
 
 /**
- * isns_ear_new - listen at a free port of @local; only @server is heard there.
- * @news: must not free the ear
+ * isns_scn_listener_new - listen on a free port of @local, and accept connections only from
+ * @server.
+ * @news: called when the server reports a change; must not free the listener
  *
- * NULL: there is no port or no memory.
+ * Returns NULL if no port or no memory is available.
  */
 struct isns_ear *isns_ear_new(struct sd_event *event, const union resolve_address *local,
 			      const union resolve_address *server, void (*news)(void *owner), void *owner);
 /** NULL is allowed. */
 void isns_ear_free(struct isns_ear *ear);
 uint16_t isns_ear_port(const struct isns_ear *ear);
-/** Does it listen, and between these hosts? */
+/** Returns true if the listener still works and was created for these two hosts. */
 bool isns_ear_fits(const struct isns_ear *ear, const union resolve_address *local,
 		   const union resolve_address *server);

@@ -1,42 +1,47 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Between login-command.c (the course of a login command) and login-wants.c (which sessions it means). */
+/*
+ * Shared by login-command.c, which executes a login command, and login-wants.c, which determines
+ * the sessions that the command affects.
+ */
 #pragma once
 
 #include "login-ways.h"
 
-/** One session to have. */
+/** A session that a login command creates, or whose record it updates. */
 struct wanted_session {
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE]; /* the interface to leave by */
+	char from[PLANE_FROM_SIZE]; /* outgoing interface */
 	struct store_options options;
 	uint16_t slot;
-	uint64_t login_id;   /* of its record; 0: not persistent */
-	bool stored;         /* the record is written */
-	bool awaited;        /* as of the session */
-	uint32_t session_id; /* it is there, and only its record changes; 0: it is to be made */
+	uint64_t login_id;   /* ID of its record; 0: not persistent */
+	bool stored;         /* the command writes its record */
+	bool awaited;        /* see nexus.awaited */
+	uint32_t session_id; /* existing session, of which only the record changes; 0: create one */
 };
 
-/** A login command that waits for the disk, or for the one before it. */
+/**
+ * A login command that waits for the state database, or for an earlier command for the same target.
+ */
 struct login_change {
-	struct list node; /* in manager->login_changes, in their order */
+	struct list node; /* in manager->login_changes, oldest first */
 	struct manager *manager;
 	char target_name[ISCSI_NAME_SIZE];
-	char spelling[ISCSI_NAME_SIZE]; /* of it, as the caller has it */
-	struct iscsi_address *portals; /* none: all */
+	char spelling[ISCSI_NAME_SIZE]; /* target name as the caller wrote it */
+	struct iscsi_address *portals; /* empty: all portals of the target */
 	size_t portal_count;
-	struct manager_login_options ways; /* the interfaces to leave by, and nothing else: */
+	struct manager_login_options ways; /* only its list of outgoing interfaces is set */
 	const char *from[LOGIN_WAYS_MAX];
 	char from_texts[LOGIN_WAYS_MAX][PLANE_FROM_SIZE];
-	uint32_t sessions; /* for each */
+	uint32_t sessions; /* per portal and interface */
 	struct store_options said;
-	bool says_initiator; /* also where it is to be the node */
+	bool says_initiator; /* an initiator name was given, even if it selects the node's name */
 	struct credentials_unsaid stays;
-	bool named; /* the portals were, */
-	bool unlisted; /* and need not be known */
-	char file[STORE_FILE_SIZE]; /* that says it; "": a command does */
+	bool named; /* the user listed the portals explicitly */
+	bool unlisted; /* the portals need not be known from discovery */
+	char file[STORE_FILE_SIZE]; /* configuration file that declares the login; "": none */
 	bool persistent;
 	bool only_store;
-	bool stores_news; /* a record will be another than it was */
+	bool stores_news; /* the command creates or modifies a record */
 	struct command *command;
 	struct wanted_session *wanted;
 	size_t count;
@@ -49,7 +54,10 @@ static inline bool says_something(const struct store_options *options)
 }
 
 /**
- * login_want - fill ->wanted: sessions that are to be made, and those whose record changes. Who needs
- * nothing is answered. Returns 0, or a negative errno in @fault. Never blocks.
+ * login_select_sessions - fill @change->wanted with the sessions to create and those whose record
+ * changes.
+ *
+ * Existing sessions get the new options immediately, and those that are already logged in are
+ * reported to the command. Returns 0, or a negative errno in @fault. Never blocks.
  */
 int login_want(struct login_change *change, struct target *target, struct fault *fault);

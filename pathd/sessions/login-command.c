@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Logging in: the course of a command. What is persistent goes to disk before it is done. Commands for one
- * target wait for each other: so five that are the same make one session, and all are answered when it is in.
+ * The login command. Persistent logins are stored before their sessions are created. Commands for
+ * the same target are serialized, so identical concurrent commands create one session and all
+ * complete when it has logged in.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -60,7 +61,7 @@ static void start_sessions(struct login_change *change)
 	}
 }
 
-/* A login that a file says stays the file's, whoever asks for it again. */
+/* A login that a configuration file declares still belongs to that file if a command repeats it. */
 static void copy_file(const struct login_change *change, const struct target *target, uint16_t slot,
 		      char file[STORE_FILE_SIZE])
 {
@@ -88,7 +89,10 @@ static void keep_records(struct login_change *change)
 
 		strcpy(record.from, wanted->from);
 		copy_file(change, target, record.slot, record.file);
-		/* Short of memory: it is on disk, the next start knows it. */
+		/*
+		 * If memory runs out here, the record is still in the database and is loaded at the
+		 * next start.
+		 */
 		if (wanted->stored && login_record_add(manager, &record) == 0 && session &&
 		    session->target == target && session->identity.slot == wanted->slot) {
 			session->login_id = wanted->login_id;
@@ -128,7 +132,7 @@ static void on_login_stored(void *owner, int code, const struct fault *fault)
 	begin_next(manager, target_name);
 }
 
-/* A login that is stored already is stored anew: one record for each slot. */
+/* Reuses the ID of an existing record, so that each slot has only one. */
 static uint64_t choose_login_id(struct manager *manager, const struct target *target, uint16_t slot)
 {
 	const struct login_record *record = login_record_at(target, slot);
@@ -198,7 +202,10 @@ static int check_files(const struct login_change *change, const struct target *t
 	return 0;
 }
 
-/* To the target another name is another host, with other units: no session becomes that. */
+/*
+ * A command cannot change the initiator name of an existing session. To the target, another name is
+ * another host with other LUNs.
+ */
 static int check_initiator(const struct login_change *change, const struct target *target,
 			   struct fault *fault)
 {
@@ -229,7 +236,10 @@ static bool meets_own_secret(const struct login_change *change, const struct isc
 			   &had->credentials.target_secret);
 }
 
-/* Before anything is changed: the target's secret that stays must not be our new one. */
+/*
+ * Checks, before anything is changed, that the new initiator secret differs from a target secret
+ * that is kept.
+ */
 static int check_secrets(const struct login_change *change, const struct target *target, struct fault *fault)
 {
 	const struct login_record *record;
@@ -245,7 +255,9 @@ static int check_secrets(const struct login_change *change, const struct target 
 	return same ? fault_set(fault, -EINVAL, "the target's secret is the same as ours: both must differ") : 0;
 }
 
-/* The target told a portal its name, or took it at a login. */
+/*
+ * Returns true if the spelling of the name is already known from an instance or a successful login.
+ */
 static bool is_spelled(const struct target *target)
 {
 	const struct session *session;
@@ -256,7 +268,7 @@ static bool is_spelled(const struct target *target)
 	return target_is_reported(target);
 }
 
-/* Returns 0 when @change is on its way, or done and freed. */
+/* Executes @change. Returns 0 if it is waiting for the database, or has finished and was freed. */
 static int begin(struct login_change *change, struct fault *fault)
 {
 	struct target *target = change->unlisted ?
@@ -297,7 +309,7 @@ static struct login_change *first_change(struct manager *manager, const char *ta
 	return NULL;
 }
 
-/* Of the commands that waited for one that is done now. */
+/* Starts the commands for this target that were queued behind the one that has just finished. */
 static void begin_next(struct manager *manager, const char *target_name)
 {
 	struct login_change *change;

@@ -58,7 +58,7 @@ void login_driver_cancel(struct login_driver *driver)
 		free_driver(driver);
 }
 
-/* The callback must not come from inside start(): the timer brings it. */
+/* The timer delivers the callback, because it must not run inside login_driver_start(). */
 void login_end(struct login_driver *driver, enum iscsi_login_retry retry)
 {
 	assert(driver->fault.code < 0);
@@ -103,7 +103,7 @@ static const union resolve_address *present_address(const struct login_driver *d
 	return &driver->link.addresses[driver->link.address_next - 1];
 }
 
-/* Somebody answered there with a login. */
+/* Caches the address at which a named host has sent a Login Response. */
 static void note_host(struct login_driver *driver)
 {
 	const struct login_link *link = &driver->link;
@@ -113,7 +113,10 @@ static void note_host(struct login_driver *driver)
 				&link->addresses[link->address_next - 1]);
 }
 
-/* Who refuses a connection is there. -ENOENT: nobody has that name */
+/*
+ * Returns true if the error means that no host responded. A refused connection is a response.
+ * -ENOENT means that the host name does not exist.
+ */
 static bool is_silence(int code)
 {
 	return code == -ETIMEDOUT || code == -EHOSTUNREACH || code == -ENETUNREACH || code == -ENOENT;
@@ -223,7 +226,10 @@ static void begin_login(struct login_driver *driver)
 		.target_name = plan->target_name[0] ? plan->target_name : NULL,
 		.isid = plan->isid,
 		.cmd_sn = 1,
-		/* It may take the place of a session that the target still has. */
+		/*
+		 * The login may reinstate a session that the target still has; see
+		 * iscsi_login_config.security_stage.
+		 */
 		.security_stage = plan->target_name[0] != '\0',
 		.offer = plan->offer,
 		.response_timeout_ms = plan->response_timeout_ms,
@@ -294,7 +300,7 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 	return 0;
 }
 
-/* A link-local address names its interface by itself. */
+/* The zone of a link-local address determines the interface. */
 static const char *leaves_by(const struct login_driver *driver)
 {
 	const char *zone = strchr(driver->address.host, '%');
@@ -302,7 +308,10 @@ static const char *leaves_by(const struct login_driver *driver)
 	return zone ? zone + 1 : driver->plan.from;
 }
 
-/* Returns 0, or the positive errno; with a fault nothing else is worth a try. @protection: may be NULL */
+/*
+ * Starts a non-blocking connect. Returns 0 or a positive errno. If ->fault is set as well, other
+ * addresses are not worth trying. @protection may be NULL.
+ */
 static int dial(struct login_driver *driver, const union resolve_address *address,
 		const struct xfrm_protection *protection)
 {
@@ -329,7 +338,9 @@ static int dial(struct login_driver *driver, const union resolve_address *addres
 	return result < 0 ? -result : 0;
 }
 
-/* Each address that is left gets an even share of the time that is left, but not too much. */
+/*
+ * Divides the remaining time evenly among the remaining addresses, up to connect_timeout_ms each.
+ */
 static uint64_t connect_share_ms(const struct login_driver *driver, uint64_t now_ms, size_t left)
 {
 	const uint32_t most_ms = driver->plan.connect_timeout_ms;
@@ -339,7 +350,10 @@ static uint64_t connect_share_ms(const struct login_driver *driver, uint64_t now
 	return most_ms > 0 ? MIN_OF(share_ms, (uint64_t)most_ms) : share_ms;
 }
 
-/* Returns 0: it is on its way, or has ended; else the positive errno, and the next address is worth a try. */
+/*
+ * Returns 0 if the connect is in progress or the login has failed. A positive errno means that the
+ * caller should try the next address.
+ */
 static int connect_present(struct login_driver *driver, const struct xfrm_protection *protection)
 {
 	struct login_link *link = &driver->link;
@@ -359,7 +373,10 @@ static int connect_present(struct login_driver *driver, const struct xfrm_protec
 	return 0;
 }
 
-/* Is an address left that may be tried? */
+/*
+ * Returns true if another address may be tried. Once one address requires IPsec, only addresses
+ * with IPsec qualify.
+ */
 static bool has_next(struct login_driver *driver)
 {
 	struct login_link *link = &driver->link;
@@ -390,12 +407,12 @@ static void on_keys(struct ipsec_wait *wait, const struct xfrm_protection *prote
 	}
 }
 
-/* Returns as connect_present(). */
+/* Waits for IPsec keys for the current address. Returns as connect_current(). */
 static int await_keys(struct login_driver *driver, struct ipsec_portal *portal)
 {
 	struct login_link *link = &driver->link;
 
-	link->addresses[link->address_next - 1] = portal->address; /* not a mapped one */
+	link->addresses[link->address_next - 1] = portal->address; /* not the IPv4-mapped form */
 	link->keys.done = on_keys;
 	if (ipsec_wait_start(portal, leaves_by(driver), &link->keys) < 0)
 		return ENOMEM;
@@ -437,7 +454,7 @@ static void connect_next(struct login_driver *driver)
 	login_fail(driver, error, "cannot connect to");
 }
 
-/* False: the host was never reached. */
+/* Connects to the cached address of the host. Returns false if the host was never reached. */
 static bool connect_as_before(struct login_driver *driver)
 {
 	struct login_link *link = &driver->link;
@@ -447,7 +464,10 @@ static bool connect_as_before(struct login_driver *driver)
 			     &link->addresses[0]))
 		return false;
 	link->address_count = 1;
-	/* Where it was is no way round the IPsec of another of its addresses. */
+	/*
+	 * The cached address must not bypass the IPsec requirement of another address of the same
+	 * host.
+	 */
 	if (!ipsec_find(driver->plan.manager, &link->addresses[0]) &&
 	    ipsec_find_named(driver->plan.manager, &driver->address))
 		link->address_count = known_hosts_get_answer(driver->plan.hosts, driver->address.host,
@@ -550,7 +570,8 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 		       login_done_fn done, void *owner, struct login_driver **out,
 		       struct fault *fault)
 {
-	struct login_driver *driver = secret_memory_new(sizeof(*driver)); /* the plan has secrets */
+	/* the plan contains secrets */
+	struct login_driver *driver = secret_memory_new(sizeof(*driver));
 
 	if (!driver)
 		return fault_set(fault, -ENOMEM, "no memory for a login");

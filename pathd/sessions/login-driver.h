@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Carries one login over the network: resolves, connects without blocking, moves the bytes of
- * iscsi-login.h, follows redirects. Where a name has no answer in half of the time, it goes where that
- * host was last. At full-feature phase the socket is handed out; no byte beyond
- * the final Login Response was read from it. A plane that keeps the session from before may carry
- * the PDUs over the connected socket instead.
+ * Performs one login over the network: resolves the host name, connects without blocking, exchanges
+ * the PDUs of the state machine in iscsi-login.h, and follows redirects. If name resolution takes
+ * more than half of the time, the host's last known address is used.
+ *
+ * In full-feature phase the socket is passed to the caller; nothing beyond the final Login Response
+ * has been read from it. A data plane that keeps the session across connections may transfer the
+ * PDUs over the connected socket instead.
  */
 #pragma once
 
@@ -28,23 +30,27 @@ struct sd_event;
 
 #define LOGIN_LOCAL_SIZE 64 /* text of a numeric address and port */
 
-/** Who moves the PDUs where a plane knows the session already; see plane_ops.login_open(). */
+/**
+ * The data plane that transfers the login PDUs of a session it already has; see
+ * plane_ops.login_open().
+ */
 struct login_carrier {
-	const struct plane_ops *ops; /* NULL: nobody, they go over the socket */
+	const struct plane_ops *ops; /* NULL: the driver uses the socket directly */
 	struct plane *plane;
 	uint32_t session_id;
 };
 
-/** Everything about one login, by value: holds secrets, wipe it with login_plan_wipe(). */
+/** All parameters of one login, by value. Contains secrets: wipe it with login_plan_wipe(). */
 struct login_plan {
 	char initiator_name[ISCSI_NAME_SIZE];
 	char initiator_alias[ISCSI_ALIAS_SIZE]; /* "": not sent */
 	char target_name[ISCSI_NAME_SIZE];      /* "": a discovery session */
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE]; /* the interface to leave by; "": as the routes say */
-	struct manager *manager;    /* knows which portals need IPsec; never NULL */
-	struct known_hosts *hosts; /* outlive the login; where named ones were reached is noted; or NULL */
-	bool recalls;              /* go there first, and ask for the name only next time */
+	char from[PLANE_FROM_SIZE]; /* outgoing interface; "": chosen by routing */
+	struct manager *manager;    /* for the list of IPsec portals; never NULL */
+	/* cache of host addresses, which must outlive the login; or NULL */
+	struct known_hosts *hosts;
+	bool recalls; /* use the cached address, if there is one, instead of resolving */
 	struct iscsi_isid isid;
 	struct iscsi_offer offer;
 	uint32_t response_timeout_ms;
@@ -63,29 +69,32 @@ struct login_plan {
 
 void login_plan_wipe(struct login_plan *plan);
 
-/** How it ended. The pointers are valid during the callback only. */
+/** The result of a login. The pointers are valid only during the callback. */
 struct login_result {
-	int fd; /* connected socket, the callee's now; -1 when it failed */
-	const struct iscsi_negotiated *negotiated; /* NULL when it failed */
-	const struct fault *fault;                 /* NULL when it worked */
-	enum iscsi_login_retry retry;              /* valid when it failed */
-	bool absent; /* it failed as no host has answered, not even to refuse */
-	bool slow; /* it failed as the target was there, but did not get that far */
-	struct iscsi_address address;              /* where it ended up */
-	union resolve_address peer;                /* the same as a number; zeroed when it failed */
+	int fd; /* connected socket, now owned by the callee; -1 on failure */
+	const struct iscsi_negotiated *negotiated; /* NULL on failure */
+	const struct fault *fault;                 /* NULL on success */
+	enum iscsi_login_retry retry;              /* valid on failure */
+	bool absent; /* failed because no host responded, not even with a TCP reset */
+	bool slow; /* connected, but then timed out or got a target error (status class 3) */
+	struct iscsi_address address;              /* final address, after redirects */
+	union resolve_address peer;                /* the same, numeric; zeroed on failure */
 	bool redirected;
-	bool ipsec; /* the socket is tied to it */
-	bool moved; /* for good (0102), to moved_to: start there next time */
-	struct iscsi_address moved_to; /* valid if moved; a temporary hop may follow it */
-	char local[LOGIN_LOCAL_SIZE];              /* our end; "" when it failed */
-	char interface[IF_NAMESIZE];               /* it leaves by; "" when it failed, or not known */
+	bool ipsec; /* the socket is pinned to IPsec */
+	bool moved; /* permanent redirect (status 0102): use moved_to next time */
+	struct iscsi_address moved_to; /* valid if moved; a temporary redirect may follow it */
+	char local[LOGIN_LOCAL_SIZE];              /* local address and port; "" on failure */
+	char interface[IF_NAMESIZE]; /* outgoing interface; "" on failure or if unknown */
 };
 
-/** Called once, in the loop, never from inside login_driver_start(). The driver is gone then. */
+/**
+ * Called once from the event loop, never during login_driver_start(). The driver is invalid
+ * afterwards.
+ */
 typedef void (*login_done_fn)(void *owner, const struct login_result *result);
 
 /**
- * login_driver_start - begin.
+ * login_driver_start - start a login.
  * @plan: copied
  *
  * Returns 0 and *out (valid until the callback), or a negative errno in @fault. Never blocks.
@@ -94,8 +103,13 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
 		       login_done_fn done, void *owner, struct login_driver **out,
 		       struct fault *fault);
 
-/** login_driver_is_heard - connected: somebody is there, however long the answer takes. NULL: no. */
+/**
+ * login_driver_is_connected - return true if TCP is connected and the login is in progress. False
+ * for NULL.
+ */
 bool login_driver_is_heard(const struct login_driver *driver);
 
-/** login_driver_cancel - the callback will not come; the socket is closed. NULL is allowed. */
+/**
+ * login_driver_cancel - abort the login and close its socket, without a callback. NULL is allowed.
+ */
 void login_driver_cancel(struct login_driver *driver);

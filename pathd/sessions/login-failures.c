@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How many logins have failed, and why: for who watches many hosts. */
+/* Counters of failed logins by cause, for monitoring. */
 #include <json-c/json.h>
 
 #include "json-members.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Between login-driver.c (where to, how long) and login-pdus.c (the bytes). */
+/* Shared by login-driver.c (addresses, redirects, timeouts) and login-pdus.c (PDU transfer). */
 #pragma once
 
 #include <systemd/sd-event.h>
@@ -10,13 +10,13 @@
 
 enum login_phase {
 	LOGIN_PHASE_RESOLVING,
-	LOGIN_PHASE_KEYING, /* the address needs IPsec */
+	LOGIN_PHASE_KEYING, /* waiting for IPsec keys */
 	LOGIN_PHASE_CONNECTING,
 	LOGIN_PHASE_LOGGING_IN,
-	LOGIN_PHASE_ENDED, /* the outcome is known; the callback comes next */
+	LOGIN_PHASE_ENDED, /* the result is known, and the callback is pending */
 };
 
-/** The network half. */
+/** The connection state of a login. */
 struct login_link {
 	int fd;
 	sd_event_source *io;
@@ -24,11 +24,11 @@ struct login_link {
 	union resolve_address addresses[RESOLVE_ADDRESSES_MAX];
 	size_t address_count;
 	size_t address_next;
-	uint64_t step_deadline_ms; /* of this look-up or address; valid until connected */
+	uint64_t step_deadline_ms; /* for the current lookup or connect; valid until connected */
 	struct ipsec_wait keys;
-	uint64_t tied_ms; /* when the socket was tied to IPsec; 0: it is not */
-	bool named; /* this hop's host is no address */
-	bool carried; /* the PDUs go through the plane: login_close() is due */
+	uint64_t tied_ms; /* when the socket was pinned to IPsec; 0: not pinned */
+	bool named; /* the current hop has a host name, not a numeric address */
+	bool carried; /* the data plane transfers the PDUs; login_close() must be called */
 };
 
 struct login_driver {
@@ -40,34 +40,38 @@ struct login_driver {
 	enum login_phase phase;
 	struct login_link link;
 	sd_event_source *timer;
-	uint64_t deadline_ms; /* of everything */
+	uint64_t deadline_ms; /* for the whole login */
 	struct iscsi_login *login;
 	struct iscsi_redirects redirects;
-	struct iscsi_address address; /* of this hop */
-	bool moved;                   /* all hops so far, or the first ones, were for good, */
-	bool detoured;                /* but a later one was not */
+	struct iscsi_address address; /* of the current hop */
+	bool moved;                   /* the first redirect was permanent */
+	bool detoured;                /* a temporary redirect occurred, so ->moved_to is final */
 	struct iscsi_address moved_to;
 	struct fault fault;           /* valid when code < 0 */
 	enum iscsi_login_retry retry;
-	bool ipsec_only; /* an address of this hop, or of one before, needs it: so do all from there on */
-	bool heard; /* connected, at whichever hop */
-	bool slow; /* connected, and then its time was over */
+	/* an address of this or an earlier hop needs IPsec, so all later ones do */
+	bool ipsec_only;
+	bool heard; /* a TCP connection was established at some hop */
+	bool slow; /* a timer expired after the connection was established */
 };
 
 /* login-driver.c */
-/** It failed, as ->fault says. The callback comes from the loop's next turn. */
+/** Fails the login with @driver->fault. The callback runs in the next event loop iteration. */
 void login_end(struct login_driver *driver, enum iscsi_login_retry retry);
 void login_fail(struct login_driver *driver, int error, const char *what);
-/** Full-feature phase: the callback is made; the driver is gone. */
+/** Reports that full-feature phase was reached: calls the callback and frees the driver. */
 void login_finish(struct login_driver *driver);
-/** The target is elsewhere. */
+/** Follows the redirect in the last Login Response. */
 void login_follow(struct login_driver *driver);
 void login_arm_timer(struct login_driver *driver);
 
 /* login-pdus.c */
-/** The machine has its first request. May end and free the driver; so may login_pdus_move(). */
+/**
+ * Starts sending the first Login Request. This and login_pdus_transfer() may finish and free the
+ * driver.
+ */
 void login_pdus_start(struct login_driver *driver);
-/** The socket is ready. */
+/** Sends and receives what the socket allows. Call it when the socket is ready. */
 void login_pdus_move(struct login_driver *driver);
-/** Nothing more goes over this connection. */
+/** Stops the PDU transfer on the current connection. */
 void login_pdus_stop(struct login_driver *driver);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How the PDUs of a login travel: over the socket, byte by byte as the machine wants them, or whole
- * through a plane that keeps the session and gives its next connection the same numbers.
+ * Transfers the PDUs of a login. They go either over the socket, reading only as many bytes as the
+ * state machine expects, or as whole PDUs through a data plane that keeps the session and gives its
+ * next connection the same numbers.
  */
 #include "login-internal.h"
 
@@ -13,7 +14,10 @@
 #include "pathd/plane.h"
 #include "manager/timer.h"
 
-/* Returns true while the machine wants more. */
+/*
+ * Feeds received bytes to the state machine. Returns true if the login continues on this
+ * connection.
+ */
 static bool take_in(struct login_driver *driver, const uint8_t *bytes, size_t length)
 {
 	const int action = iscsi_login_receive(driver->login, bytes, length,
@@ -32,7 +36,7 @@ static bool take_in(struct login_driver *driver, const uint8_t *bytes, size_t le
 
 /* ---- over the socket ---- */
 
-/* Returns false when the socket takes no more for now or the login has ended. */
+/* Returns false if the socket buffer is full or the login has failed. */
 static bool send_some(struct login_driver *driver)
 {
 	const uint8_t *bytes;
@@ -98,7 +102,7 @@ void login_pdus_move(struct login_driver *driver)
 	login_arm_timer(driver);
 }
 
-/* ---- through the plane ---- */
+/* ---- through the data plane ---- */
 
 static void send_whole(struct login_driver *driver)
 {
@@ -163,7 +167,7 @@ void login_pdus_start(struct login_driver *driver)
 	int code = -ENOENT;
 
 	if (carrier->ops) {
-		/* What the socket has to say is the plane's to hear. */
+		/* The data plane reads from the socket, so stop watching it. */
 		sd_event_source_set_enabled(driver->link.io, SD_EVENT_OFF);
 		code = carrier->ops->login_open(carrier->plane, carrier->session_id,
 						driver->link.fd, &login_events, driver,

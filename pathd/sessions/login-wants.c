@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which sessions a login command means, each with its slot and options: there already, or to be made. */
+/*
+ * Determines the sessions that a login command affects, existing or new, with their slots and
+ * options.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +11,10 @@
 #include "login-change.h"
 #include "pathd/cause.h"
 
-/* A session that is there counts as done; one that fails is tried now. */
+/*
+ * Reports success for a session that is up. Otherwise @command waits for the login, and any backoff
+ * delay is skipped.
+ */
 static void revive(struct session *session, bool changed, struct command *command)
 {
 	const bool is_in = session->nexus.number != 0 && session->nexus.state == MANAGER_SESSION_UP;
@@ -29,7 +35,7 @@ static void revive(struct session *session, bool changed, struct command *comman
 		session_connect(session, true);
 }
 
-/* In the oldest command that wants the slot; NULL: none does. */
+/* Returns the entry of the oldest pending command that claims @slot, or NULL. */
 static const struct wanted_session *wanted_at(struct manager *manager, const struct target *target,
 					      uint16_t slot)
 {
@@ -89,7 +95,10 @@ static struct wanted_session *want(struct login_change *change)
 	return wanted;
 }
 
-/* Without credentials from here those of portal and target count. */
+/*
+ * Copies @from to @requested. If @from specifies "no authentication", the credentials of the portal
+ * or target apply.
+ */
 static void say(const struct target *target, const struct iscsi_address *address,
 		const struct store_options *from, struct store_options *said)
 {
@@ -104,7 +113,10 @@ static void say(const struct target *target, const struct iscsi_address *address
 	said->from_target = others.from_target & STORE_FROM_AUTH;
 }
 
-/* What a command does not say stays as it was; a file says all. */
+/*
+ * Returns the mask of options to reset. A command keeps the options that it omits, but a
+ * configuration file specifies all of them.
+ */
 static uint32_t unsaid(const struct login_change *change, const struct store_options *options)
 {
 	return change->file[0] ? options_unsaid(options, &change->said) : 0;
@@ -119,7 +131,7 @@ static void amend_record(const struct login_change *change, const struct login_r
 	options_amend(said, change->stays, &had.credentials);
 }
 
-/* What its record says and the command does not, stays. */
+/* Plans a new session. Options in its stored record that the command omits are kept. */
 static int want_new(struct login_change *change, struct target *target,
 		    const struct iscsi_address *address, const char *from,
 		    const struct store_options *options)
@@ -160,7 +172,7 @@ static int want_new(struct login_change *change, struct target *target,
 	return 0;
 }
 
-/* One that is there is written down as it is. */
+/* Plans to store an existing session in its current state. */
 static int want_kept(struct login_change *change, const struct session *session)
 {
 	struct wanted_session *wanted = want(change);
@@ -209,7 +221,11 @@ static int want_there(struct login_change *change, struct session *session, cons
 	return code;
 }
 
-/* What is said counts for all that are there, however many there shall be; a file's word for its own only. */
+/*
+ * Plans the sessions for one portal and interface. A command's options apply to all existing
+ * sessions, even beyond the requested number. A configuration file affects only as many as it
+ * declares.
+ */
 static int want_way(struct login_change *change, struct target *target,
 		    const struct iscsi_address *address, const char *from)
 {
@@ -257,7 +273,10 @@ static bool seen_before(const struct target *target, const struct target_instanc
 	return false;
 }
 
-/* Targets tell all their addresses. One that is named is tried whatever it is. */
+/*
+ * Skips and reports an address that this host cannot use, since targets list all their addresses.
+ * Portals that the user specifies explicitly do not go through this check.
+ */
 static bool leave_out(struct login_change *change, const struct target *target,
 		      const struct iscsi_address *address)
 {
@@ -298,7 +317,10 @@ static int want_all(struct login_change *change, struct target *target, struct f
 	return 0;
 }
 
-/* Where a session is that was taken over from its maker, whether a portal has told of it or not. */
+/*
+ * Finds @address among the target's sessions. An adopted session may use a portal that no discovery
+ * reported.
+ */
 static const struct iscsi_address *present_address(const struct target *target,
 						   const struct iscsi_address *address)
 {
@@ -310,7 +332,7 @@ static const struct iscsi_address *present_address(const struct target *target,
 	return NULL;
 }
 
-/* No portal has told of the target: what is said counts for the sessions that there are. */
+/* For a target that no discovery has reported, applies the command to the existing sessions. */
 static int want_present(struct login_change *change, const struct target *target, struct fault *fault)
 {
 	struct session *session;

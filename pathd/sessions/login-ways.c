@@ -55,7 +55,10 @@ static void add(struct login_ways *ways, const char *from)
 		snprintf(ways->from[ways->count++], PLANE_FROM_SIZE, "%s", from);
 }
 
-/* Behind a router any interface could do, and the routes choose. */
+/*
+ * Adds each interface that has the portal on its link. If there is none, the portal is behind a
+ * router, and routing chooses the interface.
+ */
 static void add_links(struct login_ways *ways, struct manager *manager,
 		      const struct iscsi_address *address)
 {
@@ -95,7 +98,10 @@ static void add_present(struct login_ways *ways, const struct target *target,
 		add(ways, "");
 }
 
-/* A link-local address names its interface by itself. */
+/*
+ * The zone of a link-local address determines the interface. Keeps one unbound entry if the list
+ * allows that interface.
+ */
 static void keep_zone(struct login_ways *ways, const char *zone)
 {
 	bool there = false;
@@ -131,7 +137,10 @@ static bool leaves_by(const struct session *session, const char *from)
 	return login_ways_same(session->identity.from, from);
 }
 
-/* One that is bound elsewhere does where no interface could be found. */
+/*
+ * Returns true if an unbound session can be bound to @from. If no interface was found (@from is
+ * ""), any bound session qualifies.
+ */
 static bool could_leave_by(const struct session *session, const char *from)
 {
 	if (leaves_by(session, from))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* By which interfaces a login to a portal leaves: one session for each. */
+/* Selects the outgoing interfaces for a login to a portal. Each interface gets its own session. */
 #pragma once
 
 #include "sessions.h"
@@ -7,32 +7,47 @@
 #define LOGIN_WAYS_MAX 16 /* our limit: interfaces for one portal */
 
 struct login_ways {
-	char from[LOGIN_WAYS_MAX][PLANE_FROM_SIZE]; /* "": as the routes say */
-	size_t count; /* 0: none of those that were named leads there */
+	char from[LOGIN_WAYS_MAX][PLANE_FROM_SIZE]; /* "": chosen by routing */
+	size_t count; /* 0: none of the requested interfaces reaches the portal */
 };
 
-/** login_ways_check - are these interfaces, addresses, or "all"? 0, or -EINVAL in @fault. */
+/**
+ * login_interfaces_check - check that each entry is an interface, an address or "all". Returns 0,
+ * or -EINVAL in @fault.
+ */
 int login_ways_check(const struct manager_login_options *options, struct fault *fault);
 
-/** login_ways_named - is an interface named, by which link-local addresses can be reached? */
+/**
+ * login_interfaces_explicit - return true if an entry other than "all" is given, which makes
+ * link-local portals reachable.
+ */
 bool login_ways_named(const struct manager_login_options *options);
 
-/** login_ways_same - do both mean one interface now, or none? */
+/**
+ * login_interfaces_same - return true if @a and @b currently refer to the same interface, or both
+ * are empty.
+ */
 bool login_ways_same(const char *a, const char *b);
 
-/** login_ways_has - is @from one of those asked for, or could it be? */
+/**
+ * login_interfaces_include - return true if @options list @from, list "all", or list no interface.
+ */
 bool login_ways_has(const struct manager_login_options *options, const char *from);
 
 /**
- * login_ways_find - those of the interfaces asked for that lead to @address. "all": each that has the
- * portal on its link. Where nothing is said, those of the logins that are stored or there.
+ * login_interfaces_find - determine which of the requested interfaces to use for @address.
+ *
+ * "all" selects every interface that has the portal on its link. If no interface is requested,
+ * those of the stored logins and existing sessions are used.
  */
 void login_ways_find(const struct target *target, const struct iscsi_address *address,
 		     const struct manager_login_options *options, struct login_ways *out);
 
 /**
- * login_ways_session - one of the sessions that leave by @from, counted from 0; NULL: there are not so many.
- * @or_could: after these come those that can be bound to it, or stand for it
+ * login_interfaces_session - return the session number @index (from 0) among those to @address that
+ * use @from, or NULL.
+ * @include_usable: continue counting with sessions that can be bound to @from or can substitute for
+ *   such a session
  */
 struct session *login_ways_session(const struct target *target, const struct iscsi_address *address,
 				   const char *from, size_t index, bool or_could);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Logging out. Sessions that carry the last path of a map somebody uses stay, unless it is forced; and so do
- * those with a disk that somebody uses as it is.
- * In the kernel everybody may open a map for a moment (udev does after each change): there the
- * question is asked anew, and again for a while, before a logout is refused. A logout of all sessions
- * leaves out those that somebody needs. And whoever was told that
- * nobody has it open may be wrong already: so the map ends first, which the kernel refuses in that case,
- * and its sessions after it. Nobody's read fails, or waits for a path that does not come back.
+ * The logout command. Unless it is forced, it does not log out a session that provides the last
+ * path of a map in use, or one with a disk that is used directly, bypassing the map. A logout of
+ * all sessions skips such sessions.
+ *
+ * With the kernel data plane, any process can open a map briefly (udev does after every change), so
+ * the open count is polled for a while before the logout is refused. A map can also be opened just
+ * after the check. It is therefore removed first, which the kernel refuses if it is open, and its
+ * sessions are logged out afterwards. This way no read fails or waits for a path that will not
+ * return.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -22,20 +24,20 @@
 #define FIRST_LOOK_MS 20
 #define LOOK_AGAIN_MS 100
 #define LOOKS_MAX 10
-#define DISKS_TELL_MS 10000 /* our limit for the kernel to tell who has a disk */
+#define DISKS_TELL_MS 10000 /* our limit for determining whether a disk is in use */
 
-/* A session that a logout of all leaves out for the user of a disk. */
+/* A session that a logout of all sessions skips because one of its disks is in use. */
 struct spared {
 	uint32_t session_id;
 	struct fault why;
 };
 
-/* A logout that waits for users to go. */
+/* A logout that waits for maps and disks to be closed. */
 struct logout_wait {
 	struct list node; /* in manager->logouts */
 	struct manager *manager;
 	struct command *command;
-	struct manager_which which; /* its texts are owned */
+	struct manager_which which; /* its strings are ->target and ->portal, which are owned */
 	char *target;
 	char *portal;
 	sd_event_source *timer;
@@ -43,10 +45,13 @@ struct logout_wait {
 	unsigned int looks;
 	struct spared *spared;
 	size_t spared_count;
-	struct fault refusal; /* of a map that did not end; ->code 0: none did so */
+	struct fault refusal; /* why a map could not be removed; code 0: no such error */
 };
 
-/* Is there something to log out of (else -ENOENT)? A port that was named is told by its name. */
+/*
+ * Returns 0 if @which selects an iSCSI session, -EOPNOTSUPP if it explicitly selects only ports of
+ * other transports, and otherwise -ENOENT.
+ */
 static int check_logout(struct manager *manager, const struct manager_which *which,
 			struct fault *fault)
 {
@@ -68,7 +73,10 @@ static bool is_leaving(const struct nexus *nexus, const struct manager_which *wh
 	return nexus->kind == NEXUS_ISCSI && !nexus->needed && nexus_selected(nexus, which);
 }
 
-/* It answers, but the kernel's table is without its disk. */
+/*
+ * Returns true if the path works, but its disk is busy and therefore missing from the kernel's
+ * table.
+ */
 static bool is_left_out(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
@@ -103,7 +111,7 @@ static bool loses_any_path(const struct map *map, const struct manager_which *wh
 	return false;
 }
 
-/* Does it matter to users of the map? */
+/* Returns true if the logout would affect the users of @map. */
 static bool harms(const struct map *map, const struct manager_which *which)
 {
 	return which->spares_users ? loses_any_path(map, which) : loses_last_path(map, which);
@@ -122,7 +130,10 @@ static int tell_sparing(const struct map *map, struct fault *fault)
 			     name, map->clients, map->clients == 1 ? "" : "s");
 }
 
-/* Who could not log in since the daemon's start may bring back a map of before, for which somebody waits. */
+/*
+ * A session whose LUNs have not been scanned since the daemon started may provide a path to a map
+ * from before the start, which may have users waiting for it.
+ */
 static int check_awaited(const struct manager *manager, const struct manager_which *which,
 			 struct fault *fault)
 {
@@ -153,7 +164,7 @@ static int tell_users(const struct map *map, struct fault *fault)
 			     map->record->stored.name, map->clients, map->clients == 1 ? "" : "s");
 }
 
-/* Would the logout of these take the last usable path of a map that somebody uses, or any at all? */
+/* Returns -EBUSY if a map in use would lose its last path, or with ->spares_users any path. */
 static int check_users(struct manager *manager, const struct manager_which *which,
 		       struct fault *fault)
 {
@@ -174,8 +185,10 @@ static void need_nobody(struct manager *manager)
 }
 
 /*
- * @ended: a map that nobody has open is gone by now. @command: is told who stays; or NULL. Until
- * need_nobody(), in the same turn of the loop.
+ * For a logout of all sessions, marks the sessions that maps in use still need. The caller must
+ * call clear_needed() in the same event loop iteration.
+ * @ended: unused maps have already been removed, so every published map is in use
+ * @command: receives the sessions that are skipped; may be NULL
  */
 static void find_needed(struct manager *manager, const struct manager_which *which, bool ended,
 			struct command *command)
@@ -202,7 +215,7 @@ static void find_needed(struct manager *manager, const struct manager_which *whi
 	}
 }
 
-/* @force: nor is anybody asked about writes that were lost. */
+/* With @force, sessions do not wait for their write drain. */
 static void log_out(struct manager *manager, const struct manager_which *which, bool force,
 		    struct command *command)
 {
@@ -227,13 +240,13 @@ static void log_out(struct manager *manager, const struct manager_which *which, 
 	command_release(command);
 }
 
-/* ---- with a plane that must be asked ---- */
+/* ---- data planes that must be polled for users ---- */
 
 static void free_wait(struct logout_wait *wait)
 {
 	struct map *map;
 
-	/* Those that ended already come back, if they still have a path. */
+	/* Maps that were already removed are created again if they still have a path. */
 	list_for_each(map, &wait->manager->maps, node) {
 		if (map->leaving != wait)
 			continue;
@@ -254,14 +267,18 @@ void logouts_free(struct manager *manager)
 		free_wait(list_first(&manager->logouts, struct logout_wait, node));
 }
 
-/* @again: only at those that had users; many maps never all answer within one pause. False: none is in question. */
+/*
+ * Requests the open count of each affected map. Returns false if there is no such map.
+ * @again: only for maps that had users, because a large number of maps would never all reply within
+ *   one interval
+ */
 static bool look(struct manager *manager, const struct manager_which *which, bool again)
 {
 	struct map *map;
 	char device[32];
 	bool any = false;
 
-	/* What the kernel does not have nobody can have open. */
+	/* A map that has no kernel device cannot be open. */
 	list_for_each(map, &manager->maps, node)
 		if ((!again || map->clients > 0 || map->looking) && *map_device(map, device) && harms(map, which)) {
 			map->looking = true;
@@ -278,7 +295,7 @@ static void refuse(struct logout_wait *wait, const struct fault *fault)
 	free_wait(wait);
 }
 
-/* As plane_ops.check_disks, of one session that would end. */
+/* Calls plane_ops.check_disks() for @nexus if it would be logged out, and returns the result. */
 static int check_session(const struct nexus *nexus, const struct manager_which *which, uint64_t since_ms,
 			 struct fault *fault)
 {
@@ -294,7 +311,10 @@ static int check_session(const struct nexus *nexus, const struct manager_which *
 	return code;
 }
 
-/* Of all that would end. @fault: a user, if one is known. Returns -EAGAIN while any is not known. */
+/*
+ * Checks the disks of all selected sessions. Returns -EAGAIN while any result is pending, otherwise
+ * -EBUSY or 0. @fault describes a user if one is known.
+ */
 static int check_disks(struct manager *manager, const struct manager_which *which, uint64_t since_ms,
 		       struct fault *fault)
 {
@@ -311,7 +331,10 @@ static int check_disks(struct manager *manager, const struct manager_which *whic
 	return unknown ? -EAGAIN : used ? -EBUSY : 0;
 }
 
-/* Before maps end: after that nothing would be known of their disks. */
+/*
+ * Records the sessions whose disks are in use. This must precede the removal of the maps, after
+ * which nothing is known about their disks.
+ */
 static int spare_sessions(struct logout_wait *wait, struct fault *fault)
 {
 	const struct nexus *nexus;
@@ -331,7 +354,10 @@ static int spare_sessions(struct logout_wait *wait, struct fault *fault)
 	return 0;
 }
 
-/* As find_needed(), and before it: a map loses nothing that has a path through one of these. */
+/*
+ * Marks the skipped sessions as needed. Call it before find_needed(), because a map with a path
+ * through one of them does not lose its last path.
+ */
 static void need_spared(const struct logout_wait *wait, struct command *command)
 {
 	for (size_t i = 0; i < wait->spared_count; i++) {
@@ -344,7 +370,10 @@ static void need_spared(const struct logout_wait *wait, struct command *command)
 	}
 }
 
-/* Returns false when there is none to wait for. */
+/*
+ * Starts removing the maps that would lose their last path. Returns false if there is none to wait
+ * for.
+ */
 static bool end_maps(struct logout_wait *wait)
 {
 	struct map *map;
@@ -461,7 +490,10 @@ static const char *near_target(const struct manager *manager, const char *name)
 	return best;
 }
 
-/* Who switches off a storage after a logout of another one that has never been loses data. */
+/*
+ * Rejects an unknown target name. If a mistyped logout reported success, the administrator might
+ * power off an array that is still in use and lose data.
+ */
 static int check_name(struct manager *manager, const char *name, struct fault *fault)
 {
 	char folded[ISCSI_NAME_SIZE];
@@ -486,7 +518,7 @@ static bool knows_portal(const struct manager *manager, const struct iscsi_addre
 	return false;
 }
 
-/* No session is over that portal. */
+/* Replies to a logout from a portal that has no session. */
 static int answer_portal(struct manager *manager, const struct manager_which *which,
 			 const struct manager_reply *reply, struct fault *fault)
 {

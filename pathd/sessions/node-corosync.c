@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Ids of reservation keys that corosync knows. It may start long after pathd, and may hang; so a
- * thread asks it, again and again, and its last answer is kept on disk until the next one.
+ * Gets the cluster ID and node ID for reservation keys from corosync. corosync may start long after
+ * pathd and may hang, so a worker thread polls it, and the last result is kept in the state
+ * database.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,23 +13,23 @@
 #include "pathd/state/pool.h"
 #include "manager/timer.h"
 
-#define FIRST_PAUSE_MS 10000 /* until it answers */
+#define FIRST_PAUSE_MS 10000 /* poll interval until corosync first responds */
 #define PAUSE_MS 60000
 
-/* Owned by the pool's job: a thread may be stuck in it when the manager ends. */
+/* Owned by the pool job, because a thread may still be blocked in it when the manager is freed. */
 struct question {
 	struct pool_job job;
 	manager_ids_fn ask;
-	struct corosync_watch *watch; /* NULL: nobody waits any more */
+	struct corosync_watch *watch; /* NULL: the result is no longer needed */
 	uint64_t cluster_id;
 	uint16_t node_id;
-	struct fault fault; /* code 0: both are valid */
+	struct fault fault; /* code 0: both IDs are valid */
 };
 
 struct corosync_watch {
 	struct manager *manager;
 	sd_event_source *timer;
-	struct question *question; /* on its way; or NULL */
+	struct question *question; /* in progress, or NULL */
 	bool answered;
 	int told; /* the error that was logged last; 0: none */
 };

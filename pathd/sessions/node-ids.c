@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Cluster id and node id, which reservation keys are made of; and which boot of the node this is. */
+/*
+ * The cluster ID and node ID, from which the reservation key is built, and the boot ID of the host.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,7 +33,9 @@ static void find_ids(const struct manager *manager, struct manager_node_ids *out
 		out->source = manager->node.corosync ? MANAGER_IDS_COROSYNC : MANAGER_IDS_STORED;
 }
 
-/* Keys that units have are changed by command only: peers know the node by them. */
+/*
+ * Only warns. Registered keys are changed only by command, because peers identify the node by them.
+ */
 static void tell_change(struct manager *manager, uint64_t before)
 {
 	char old_key[RESERVATION_KEY_TEXT_SIZE], new_key[RESERVATION_KEY_TEXT_SIZE];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The node: its initiator name and the secrets that count for all targets. */
+/* Settings of this node: its initiator name and the default CHAP secrets for all targets. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "pathd/state/host-name.h"
 #include "pathd/state/pool.h"
 
-/* A change of the node that waits for the disk. */
+/* A change of the node's settings that waits for the state database. */
 struct node_change {
 	struct manager *manager;
 	struct store_node node;
@@ -29,7 +29,10 @@ static void adopt_name(struct manager *manager)
 	       sizeof(node->name));
 }
 
-/* Older versions made a name at each start and stored none: targets know the host by it. */
+/*
+ * Older versions generated the name at each start and did not store it. Targets know the host by
+ * that name, so recover it from the ISID records.
+ */
 static bool find_used_name(const struct store_image *image, char out[ISCSI_NAME_SIZE])
 {
 	static const char prefix[] = "iqn.2026-01.io.pathd:";
@@ -62,7 +65,10 @@ static int find_name(const struct manager *manager, const struct store_image *im
 	return host_name_make(out, fault);
 }
 
-/* Targets let the host in by its name, so the first one is kept, whatever becomes of its source. */
+/*
+ * Stores the first name, so that later changes of its source have no effect. Targets grant access
+ * by this name.
+ */
 static int keep_first_name(struct manager *manager, const struct store_image *image,
 			   struct fault *fault)
 {
@@ -76,7 +82,7 @@ static int keep_first_name(struct manager *manager, const struct store_image *im
 	return 0;
 }
 
-/** What the files hold that pathd.conf names; length 0 where it names none. */
+/** The contents of the secret files listed in pathd.conf. Length 0: no file is configured. */
 struct file_secrets {
 	struct secret discovery;
 	struct secret target;
@@ -138,7 +144,9 @@ static int keep_secrets(struct manager *manager, const struct file_secrets *secr
 	return 0;
 }
 
-/* A restored host is right to go on as before; a clone whose model still runs is not. */
+/*
+ * Only warns. A restored host should keep its name, but a clone of a host that still runs must not.
+ */
 static void tell_copied(struct manager *manager)
 {
 	events_emit(manager->events,
@@ -167,7 +175,10 @@ int node_load(struct manager *manager, const struct store_image *image, struct f
 	    corosync_watch_new(manager, &manager->node.corosync, fault) < 0)
 		return fault->code;
 	code = read_secrets(&manager->setup.config->chap, &secrets, fault);
-	/* Without a secret of before a login would ask its target for no proof. */
+	/*
+	 * If no stored copy of the target secret exists either, fail: logins would skip target
+	 * authentication.
+	 */
 	if (code < 0 && manager->setup.config->chap.target_secret_file[0] &&
 	    image->node.file_secret.length == 0)
 		return code;
@@ -181,13 +192,13 @@ int node_load(struct manager *manager, const struct store_image *image, struct f
 	return keep_secrets(manager, &secrets, fault);
 }
 
-/* ---- a reload ---- */
+/* ---- reload ---- */
 
-/** Its thread may stay where a disk hangs; so it is secret_memory. */
+/** Allocated with secret_memory_new(), because its thread may block indefinitely on a hung disk. */
 struct secrets_job {
 	struct pool_job job;
-	struct manager *manager; /* NULL: nobody waits for these any more */
-	struct config_chap chap; /* its own copy: the configuration may change meanwhile */
+	struct manager *manager; /* NULL: the result is no longer needed */
+	struct config_chap chap; /* a copy, because the configuration may change meanwhile */
 	struct file_secrets secrets;
 	struct fault fault; /* code 0: both were read */
 };

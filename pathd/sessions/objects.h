@@ -13,44 +13,50 @@ struct portal_answer;
 
 /* ---- portals and targets ---- */
 
-/** Where targets are asked for: by SendTargets, or an iSNS server. */
+/** A source of targets: a SendTargets discovery portal or an iSNS server. */
 struct portal {
 	struct list node; /* in manager->portals */
 	struct manager *manager;
-	uint32_t number; /* no other has it: its discoveries are told apart by that */
+	uint32_t number; /* unique; determines the ISID of its discovery sessions */
 	struct iscsi_address address;
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct store_options options; /* for its discovery; source B of logins */
-	char file[STORE_FILE_SIZE];   /* that says that there should be this portal; "": a command did */
+	struct store_options options; /* for discovery; also inherited by logins (see options.c) */
+	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	bool transient;
 	enum manager_portal_state state;
 	struct fault last_fault; /* code 0: none */
 	uint64_t discovered_us;
-	unsigned int auth_attempt; /* of the discovery that runs, for iscsi_chap_offer() */
-	struct discovery_run *run; /* valid while DISCOVERING and admitted, */
-	struct portal_answer *answer; /* and then this, until all of it is taken over; or NULL */
-	struct kept_answer *kept;  /* the last one, on its way to disk; or NULL */
-	sd_event_source *ask_again; /* made when first needed */
-	uint32_t pause_ms;          /* before that; 0: it answered last */
-	struct list commands;      /* that wait for the discovery */
-	struct list instances;     /* struct target_instance: what it told */
+	unsigned int auth_attempt; /* of the running discovery, for iscsi_chap_offer() */
+	struct discovery_run *run; /* the running SendTargets discovery, or NULL */
+	struct portal_answer *answer; /* discovery result that is being applied, or NULL */
+	struct kept_answer *kept;  /* last result, while it is being stored; or NULL */
+	sd_event_source *ask_again; /* timer for the next discovery; created on first use */
+	uint32_t pause_ms;          /* current retry delay; 0: the last discovery succeeded */
+	struct list commands;      /* commands that wait for the discovery */
+	struct list instances;     /* struct target_instance: the targets it reported */
 	size_t instance_count;
-	uint32_t answers;          /* so far */
-	uint32_t spared_below;     /* targets that only answers below this one have named stay all the same */
+	uint32_t answers;          /* number of discovery results so far */
+	/* targets last seen in a result numbered below this are kept if missing */
+	uint32_t spared_below;
 	struct isns_server *isns;  /* owned; NULL: SendTargets */
 };
 
-/** A target as one mechanism reported it. Microsoft's precedence: SendTargets, iSNS, static. */
+/**
+ * A target as reported by one discovery mechanism. The precedence is that of Microsoft's initiator:
+ * SendTargets, iSNS, static.
+ */
 struct target_instance {
 	struct list node; /* in target->instances, by precedence, then age */
 	struct target *target;
-	struct portal *portal; /* that found it; NULL: static */
+	struct portal *portal; /* the portal that reported it; NULL: static */
 	bool transient;        /* static: not stored */
-	bool hidden;           /* static: only options; it has addresses while a file's login names some */
-	struct list of_portal; /* in portal->instances; by itself when static */
-	uint32_t answer;       /* the last of the portal's that named it */
+	/* static: holds only options; has addresses only while a configured login lists some */
+	bool hidden;
+	struct list of_portal; /* in portal->instances; unlinked if static */
+	uint32_t answer;       /* number of the portal's last result that listed it */
 	char mechanism[ISCSI_ADDRESS_TEXT_SIZE + 16];
-	const struct store_options *options; /* static: source C; shared; else NULL */
+	/* static: inherited by logins; shared; otherwise NULL */
+	const struct store_options *options;
 	struct iscsi_address *addresses;
 	size_t address_count;
 };
@@ -59,16 +65,16 @@ struct target {
 	struct list node; /* in manager->targets */
 	struct hash_node by_name;
 	struct manager *manager;
-	char name[ISCSI_NAME_SIZE]; /* as it is known here, */
-	char *spelling;             /* and to itself, where that differs; owned */
+	char name[ISCSI_NAME_SIZE]; /* normalized (lower-case) name */
+	char *spelling;             /* the target's own spelling if it differs; owned */
 	char alias[ISCSI_ALIAS_SIZE];
 	struct list instances;
 	struct list sessions;        /* struct session */
 	struct list login_records;   /* struct login_record */
-	unsigned int logins_running; /* for the admission */
+	unsigned int logins_running; /* for login throttling (admission.h) */
 	size_t session_count;
 	uint8_t proven_algorithm;    /* strongest CHAP algorithm it accepted; 0: none */
-	uint32_t number;             /* for planes; never used again */
+	uint32_t number;             /* ID for the data plane; never reused */
 };
 
 /* ---- sessions ---- */
@@ -76,58 +82,60 @@ struct target {
 struct session_identity {
 	uint16_t slot;
 	struct iscsi_isid isid;
-	bool isid_stored;      /* on disk: may be used */
-	bool isid_pending;     /* on its way there */
-	bool open;             /* on disk: its nexus may have writes */
-	uint32_t open_group;   /* and where: as struct store_open_nexus has it */
-	const char *initiator_name; /* of node_keep_name() */
-	struct iscsi_address address; /* as asked, with its tag */
-	char *portal;                 /* its text; owned */
-	char from[PLANE_FROM_SIZE];   /* the interface to leave by, as it was said; "": any */
-	char *name;                   /* for people: the portal and that; owned */
+	bool isid_stored;      /* the ISID is in the state database and may be used */
+	bool isid_pending;     /* the ISID is being written */
+	bool open;             /* an open-nexus record exists (see proof-recall.c) */
+	uint32_t open_group;   /* portal group in that record */
+	const char *initiator_name; /* interned by node_intern_name() */
+	struct iscsi_address address; /* the configured portal, with its group tag */
+	char *portal;                 /* ->address as text; owned */
+	char from[PLANE_FROM_SIZE];   /* outgoing interface as specified; "": any */
+	char *name;                   /* display name: portal and interface; owned */
 };
 
-/** The connection of the moment and the one before. */
+/** The current connection of a session, or the previous one while the session is down. */
 struct session_link {
 	struct login_driver *driver;
-	bool asks_only; /* the login is for the proof alone */
+	bool asks_only; /* the running login serves only the write drain */
 	struct iscsi_negotiated *negotiated; /* of the last login; NULL: never logged in */
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
-	union resolve_address peer; /* valid while it is logged in; zeroed: not known */
+	union resolve_address peer; /* valid while logged in; zeroed: unknown */
 	char local[LOGIN_LOCAL_SIZE];
-	char interface[IF_NAMESIZE]; /* it leaves by; "" when it does not, or not known */
+	char interface[IF_NAMESIZE]; /* outgoing interface; "" if down or unknown */
 	bool redirected;
 	bool ipsec;
-	struct iscsi_address *moved_to; /* for good; owned; NULL: log in at the portal itself */
-	uint64_t began_ms;   /* of the login that runs */
-	uint64_t up_ms;      /* when the last good one ended */
-	uint32_t login_ms;   /* how long the last good one took */
-	enum store_auth auth; /* of the last good one, whoever made it */
+	/* permanent redirect; owned; NULL: use the configured portal */
+	struct iscsi_address *moved_to;
+	uint64_t began_ms;   /* start of the running login */
+	uint64_t up_ms;      /* completion time of the last successful login */
+	uint32_t login_ms;   /* duration of the last successful login */
+	enum store_auth auth; /* of the last successful login, even if another program made it */
 };
 
-/** When to try again. */
+/** Reconnect state of a session. */
 struct session_retry {
 	sd_event_source *timer;
 	uint64_t at_ms;         /* valid while WAITING or FAILED */
-	uint64_t down_since_ms; /* of this outage */
-	uint64_t not_before_ms; /* Time2Wait of the target, bounded; 0: none */
-	uint32_t pause_ms;      /* the last pause before jitter */
-	uint32_t attempts;      /* failed ones since the last success */
+	uint64_t down_since_ms; /* start of this outage */
+	uint64_t not_before_ms; /* from the target's Time2Wait, capped; 0: none */
+	uint32_t pause_ms;      /* the last delay before jitter */
+	uint32_t attempts;      /* failed logins since the last success */
 	struct pace_youth youth;
 	unsigned int auth_attempt; /* for iscsi_chap_offer() */
-	bool absent;               /* no host has answered the last attempt */
-	bool proof_tried;          /* another portal has told what it could in this outage */
-	bool hurried;              /* once in an outage a slow login is given up for that */
+	bool absent;               /* no host responded to the last attempt */
+	bool proof_tried;          /* do not drain through another portal again in this outage */
+	bool hurried; /* a slow login is interrupted for the drain only once per outage */
 	struct fault fault;     /* why the last attempt failed; code 0: none */
 };
 
-/** What let it in before, while what is new has not. */
+/** The previous credentials and initiator name, kept until a login with the new ones succeeds. */
 struct session_former {
-	const struct store_options *options; /* with its credentials; shared; NULL: none */
-	uint64_t login_id; /* of their row in the state database */
-	const char *name;  /* the node's; NULL: none */
-	unsigned int way;  /* which of these the login that runs or comes next uses; see former.c */
-	bool told;         /* that the target takes only them */
+	const struct store_options *options; /* previous credentials; shared; NULL: none */
+	uint64_t login_id; /* ID of their record in the state database */
+	const char *name;  /* previous initiator name; NULL: none */
+	/* mask of the previous settings that the current or next login uses; see former.c */
+	unsigned int way;
+	bool told;         /* the fallback to the previous settings was reported */
 };
 
 struct session {
@@ -138,35 +146,36 @@ struct session {
 	struct session_identity identity;
 	const struct store_options *options; /* merged; shared */
 	uint64_t login_id;            /* persistent record; 0: none */
-	uint64_t boot_login_id;       /* of the one that lasts for this boot of the node, */
-	bool kept_for_boot;           /* if there is one */
+	uint64_t boot_login_id;       /* ID of the record that lasts until the host reboots */
+	bool kept_for_boot;           /* that record exists */
 	struct session_former former;
-	uint32_t path_timeout_ms; /* as the plane was told last */
-	bool told;      /* the fault of this outage was logged */
-	bool forgotten; /* the plane was told that nothing of it is wanted any more */
+	uint32_t path_timeout_ms; /* value last passed to the data plane */
+	bool told;      /* the error of this outage was logged */
+	bool forgotten; /* plane_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;
-	struct proof *proof; /* of writes that were lost and may still land; or NULL */
-	bool was_others; /* it was taken over from its maker, who logged in */
+	struct proof *proof; /* write drain for its unacknowledged writes, or NULL */
+	bool was_others; /* adopted from another program, which performed the login */
 	uint32_t logins;
 	uint32_t drops;
-	struct list login_commands; /* that wait for its login */
+	struct list login_commands; /* commands that wait for its login */
 	struct command *logout_command;
 };
 
-/** A stored login: what must be known of it while the daemon runs. */
+/** The in-memory copy of a stored login. */
 struct login_record {
 	struct list node; /* in manager->login_records */
 	struct list of_target; /* in target->login_records */
 	uint64_t id;
 	struct target *target;
 	struct iscsi_address address;
-	char from[PLANE_FROM_SIZE]; /* as of the session; */
-	bool awaited;               /* so is this */
+	char from[PLANE_FROM_SIZE]; /* outgoing interface as specified; "": any */
+	bool awaited;               /* see nexus.awaited */
 	uint16_t slot;
-	bool of_boot; /* lasts for this boot of the node; so long as there is no session yet, */
-	bool former;  /* and so are the credentials of before */
-	char file[STORE_FILE_SIZE]; /* that says that there should be this login; "": a command did */
+	/* valid only until the host reboots; in memory only until its session exists */
+	bool of_boot;
+	bool former;  /* holds previous credentials; in memory only until its session exists */
+	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */
 };

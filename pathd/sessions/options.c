@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Where the options of a login come from: the call (A), the portal that found the target (B), the
- * static entry (C), pathd.conf. Field by field; user and secrets as one unit.
+ * Login options. In order of precedence they come from the command, the discovery portal that
+ * reported the target, the static target entry, and pathd.conf. Options are merged individually,
+ * except that user names and secrets are taken together from one source.
  */
 #include <errno.h>
 #include <string.h>
@@ -131,7 +132,10 @@ void options_merge(struct store_options *over, const struct store_options *under
 		login_set(&over->values, number, under->values.values[number]);
 		*from |= UINT32_C(1) << number;
 	}
-	/* The first source with authentication gives it whole: a "none" above does not count. */
+	/*
+	 * The first source with credentials provides all of them. "none" from a higher source does
+	 * not override them.
+	 */
 	if (over->credentials.auth == STORE_AUTH_NONE && under->has_auth) {
 		over->credentials = under->credentials;
 		over->has_auth = true;
@@ -177,7 +181,10 @@ void options_amend(struct store_credentials *said, struct credentials_unsaid uns
 		memcpy(said->user, had->user, sizeof(said->user));
 	if (unsaid.target_user)
 		memcpy(said->target_user, had->target_user, sizeof(said->target_user));
-	/* Who has no word of its own on that follows the secret that is set for all targets. */
+	/*
+	 * Credentials without their own mutual CHAP setting follow the default target secret, so
+	 * nothing is copied.
+	 */
 	if (unsaid.proof && (had->one_way || had->target_secret.length > 0 || had->target_user[0])) {
 		said->auth = had->auth;
 		said->one_way = had->one_way;
@@ -305,7 +312,7 @@ uint32_t options_value(const struct manager *manager, const struct store_options
 	const struct config_session *config = &manager->setup.config->session;
 	uint32_t configured = 0;
 
-	switch (number) { /* no default: an option without a value must not compile silently */
+	switch (number) { /* no default, so that the compiler warns about a missing option */
 	case LOGIN_HEADER_DIGEST:
 		configured = config->offer.header_digest;
 		break;

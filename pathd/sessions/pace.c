@@ -3,14 +3,15 @@
 
 #include "base/array.h"
 
-#define YOUNG_PAUSE_MS 80      /* while the outage is younger than 60 times that */
-#define YOUNG_ATTEMPT_MS 400   /* what a target that lets us in and says nothing costs then, */
-#define YOUNG_CONNECT_MS 150   /* and a portal that does not even do that */
-#define FIRST_ATTEMPT_MS 2000  /* the same where it is not yet known how fast the target is */
-#define REFUSED_PAUSE_MS 1000  /* after a refusal for good: at least this, */
-#define REFUSED_PAUSE_MAX_MS 60000 /* and in the end this */
-#define LATER_PAUSE_MS 150     /* no such target: it may be starting */
-#define YOUNG_DEATH_MS 5000 /* our limit: after a login, and four pauses more */
+#define YOUNG_PAUSE_MS 80      /* maximum delay until the outage has lasted 60 times this */
+#define YOUNG_ATTEMPT_MS 400   /* login timeout early in an outage */
+#define YOUNG_CONNECT_MS 150   /* connect timeout early in an outage */
+#define FIRST_ATTEMPT_MS 2000  /* both timeouts while the target's login time is unknown */
+#define REFUSED_PAUSE_MS 1000  /* minimum delay after a permanent rejection */
+#define REFUSED_PAUSE_MAX_MS 60000 /* maximum delay after a permanent rejection */
+#define LATER_PAUSE_MS 150     /* target not found: it may still be starting */
+/* our limit: a session that lasts less than this plus four delays has flapped */
+#define YOUNG_DEATH_MS 5000
 
 static uint32_t clamp(uint64_t value, uint32_t low, uint32_t high)
 {
@@ -36,7 +37,7 @@ uint32_t pace_pause_ms(const struct pace *pace, enum iscsi_login_retry retry)
 	return clamp(2 * (uint64_t)pace->pause_ms, 1, most_ms);
 }
 
-/* Three times what it took before is late. */
+/* Returns the minimum timeout, which is at least three times the duration of the last login. */
 static uint32_t least_ms(const struct pace *pace, uint32_t young_ms)
 {
 	if (pace->login_ms == 0)
@@ -51,7 +52,10 @@ uint32_t pace_attempt_ms(const struct pace *pace, uint32_t most_ms)
 	return clamp(pace->age_ms / 10, MIN_OF(least, most_ms), most_ms);
 }
 
-/* Each attempt is a SYN of its own: sooner than the kernel's second one after a second. */
+/*
+ * Each attempt sends a new SYN, which is faster than the kernel's first retransmission after one
+ * second.
+ */
 uint32_t pace_connect_ms(const struct pace *pace, uint32_t most_ms)
 {
 	const uint32_t least = least_ms(pace, YOUNG_CONNECT_MS);
@@ -59,7 +63,10 @@ uint32_t pace_connect_ms(const struct pace *pace, uint32_t most_ms)
 	return clamp(pace->age_ms / 60, MIN_OF(least, most_ms), most_ms);
 }
 
-/* Two hosts that throw each other out live for as long as the other one waits. */
+/*
+ * The threshold grows with the delay. When two hosts displace each other's session, each session
+ * lasts as long as the other host's delay.
+ */
 uint32_t pace_on_death(struct pace_youth *youth, uint64_t life_ms, uint32_t pause_min_ms,
 		       uint32_t pause_max_ms)
 {

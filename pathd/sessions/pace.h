@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How fast a session tries to come back: often while the outage is young, as a portal that is back
- * should be found in half a second; ever slower when it lasts.
- * Numbers in, numbers out.
+ * Reconnect backoff for sessions. Early in an outage, attempts are frequent so that a recovered
+ * portal is found within half a second. They slow down as the outage continues. These functions
+ * only compute values and use no clock or timer.
  */
 #pragma once
 
@@ -11,38 +11,42 @@
 
 #include "pathd/iscsi-login.h"
 
-/** What is known of an outage. */
+/** The state of an outage: the input of the backoff calculation. */
 struct pace {
 	uint64_t age_ms;
-	uint32_t login_ms;       /* how long the last good login took; 0: none yet */
-	uint32_t pause_ms;       /* the last pause of kind SOON, before jitter; 0: none */
+	uint32_t login_ms;       /* duration of the last successful login; 0: none yet */
+	uint32_t pause_ms;       /* last delay for ISCSI_LOGIN_RETRY_SOON, before jitter; 0: none */
 	uint32_t pause_min_ms;   /* reconnect-min */
 	uint32_t pause_max_ms;   /* reconnect-max, >= pause_min_ms */
 };
 
-/** The next pause, before jitter, after a failure of this kind. */
+/** Returns the delay before the next attempt, without jitter, after a failure of class @retry. */
 uint32_t pace_pause_ms(const struct pace *pace, enum iscsi_login_retry retry);
 
-/** Time for one attempt, login included; at most @most_ms. */
+/** Returns the timeout for one attempt (connect and login), at most @most_ms. */
 uint32_t pace_attempt_ms(const struct pace *pace, uint32_t most_ms);
 
-/** Time for its connect: a portal that is there answers a SYN at once. At most @most_ms. */
+/**
+ * Returns the connect timeout, at most @most_ms. It is short because a live portal answers a SYN
+ * immediately.
+ */
 uint32_t pace_connect_ms(const struct pace *pace, uint32_t most_ms);
 
-#define PACE_YOUNG_DEATHS 3 /* our limit: so many in a row are followed by a login at once */
+/* our limit: consecutive flaps after which the session still reconnects immediately */
+#define PACE_YOUNG_DEATHS 3
 
-/** A session that is thrown out again and again soon after it was let in. */
+/** Tracks flapping: a session that is repeatedly disconnected soon after its login. */
 struct pace_youth {
-	unsigned int deaths; /* in a row */
-	uint32_t pause_ms;   /* after the last one, before jitter */
+	unsigned int deaths; /* consecutive flaps */
+	uint32_t pause_ms;   /* delay after the last flap, before jitter */
 };
 
 /**
- * pace_on_death - a session was lost.
- * @life_ms: since its login
+ * backoff_on_disconnect - update the flapping state after a session was disconnected.
+ * @life_ms: time since its login
  * @pause_min_ms, @pause_max_ms: as in struct pace
  *
- * Returns the pause before the next login, before jitter; 0: at once.
+ * Returns the delay before the next login, without jitter; 0 means immediately.
  */
 uint32_t pace_on_death(struct pace_youth *youth, uint64_t life_ms, uint32_t pause_min_ms,
 		       uint32_t pause_max_ms);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Stored logins: made again at every start, forgotten by command. Others are stored, too, but last for this boot
- * of the node and no longer than their sessions: a daemon that is updated, or was killed, brings back all that
- * was there.
+ * Stored logins. A persistent login is restored at every start until it is removed by command.
+ * Other logins are stored too, but only until the host reboots or their session is removed, so that
+ * a daemon that was upgraded or killed restores all sessions.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -52,7 +52,7 @@ void login_record_free(struct login_record *record)
 	free(record);
 }
 
-/* The session's own; NULL: it is not persistent. */
+/* Returns the session's persistent record, or NULL. */
 static struct login_record *record_of(const struct session *session)
 {
 	struct login_record *record = login_record_at(session->target, session->identity.slot);
@@ -83,7 +83,7 @@ void login_record_forget(struct manager *manager, struct login_record *record)
 	target_tidy(target);
 }
 
-/* ---- those that last for this boot ---- */
+/* ---- boot-scoped records ---- */
 
 void login_put_row(const struct session *session, uint64_t id, const struct store_options *options,
 		   bool former)
@@ -171,7 +171,7 @@ void login_claim_records(struct session *session)
 			claim(session, record);
 }
 
-/* ---- a start ---- */
+/* ---- startup ---- */
 
 static int add(struct manager *manager, const struct store_login *stored)
 {
@@ -213,8 +213,11 @@ static int start(struct manager *manager, const struct store_login *stored, stru
 }
 
 /*
- * After another boot only what is persistent comes back. A session that became that when the daemon was killed
- * has two records; credentials of before need one.
+ * Returns true for a boot-scoped or previous-credentials record that is obsolete:
+ * - it is from an earlier boot;
+ * - it duplicates a persistent record, because the daemon was killed while making the login
+ *   persistent; or
+ * - it holds previous credentials for a login that has no record.
  */
 static bool is_over(struct manager *manager, const struct store_login *stored)
 {
@@ -264,7 +267,7 @@ int logins_load(struct manager *manager, const struct store_image *image, struct
 	return 0;
 }
 
-/* Their session could not be made as it was. */
+/* Deletes the boot-scoped and previous-credentials records whose session could not be restored. */
 static void drop_unclaimed(struct manager *manager)
 {
 	struct login_record *record;
@@ -284,12 +287,15 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 		const struct target *target = target_find(manager, stored->target_name);
 		int code = 0;
 
-		/* Adopted; or stored twice, and two sessions with one ISID would end each other. */
+		/*
+		 * Skip a slot that is in use, by an adopted session or a duplicate record. Two
+		 * sessions with the same ISID would terminate each other.
+		 */
 		if (has_record(target, stored) && !session_has_slot(manager, target, stored->slot))
 			code = start(manager, stored, fault);
 		if (code == -ENOMEM)
 			return code;
-		/* One too many keeps nobody from the others. */
+		/* A login that cannot be created must not prevent the others. */
 		if (code < 0)
 			log_line(LOG_LEVEL_ERROR, "no login to %s: %s", stored->target_name, fault->text);
 	}
@@ -299,7 +305,7 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 
 /* ---- removal ---- */
 
-/* A removal that waits for the disk. */
+/* A removal that waits for the state database. */
 struct removal {
 	struct manager *manager;
 	struct command *command;
@@ -386,7 +392,7 @@ static int answer_removal(const struct removal *removal, const struct manager_re
 	if (removal->has_address)
 		iscsi_address_format(&removal->address, false, portal);
 	snprintf(name, sizeof(name), "%s%s%s", removal->target_name, *portal ? " at " : "", portal);
-	/* Of a target and a portal that are known none need be stored. */
+	/* It is not an error if a known target or portal has no stored login. */
 	if (removal->has_address ? target && target_address(target, &removal->address)
 				 : target || isids_has_target(manager->isids, removal->target_name))
 		return command_unneeded(manager, reply, name, "there is no stored login", fault);

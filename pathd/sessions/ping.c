@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A ping goes the way of a login. ICMP would not tell of a firewall that is in the way, and a connection alone
- * not of a target that hangs: its kernel takes that all the same.
+ * Checks a portal with a discovery login. ICMP would not detect a firewall that blocks iSCSI, and a
+ * TCP connect alone would not detect a hung target, whose kernel still accepts connections.
  */
 #include "manager/ping.h"
 
@@ -22,7 +22,7 @@ struct ping {
 	void *owner;
 };
 
-/* Not the loop's idea of it, which is as old as its turn. */
+/* Reads the clock directly, because the event loop's time is that of the start of the iteration. */
 static uint64_t now_us(void)
 {
 	struct timespec now;
@@ -43,7 +43,7 @@ void pings_free(struct manager *manager)
 	}
 }
 
-/* Who says no in iSCSI is there. */
+/* A rejected login still shows that an iSCSI target is responding. */
 static bool is_refusal(const struct fault *fault)
 {
 	return (fault->cause >= CAUSE_LOGIN_REFUSED && fault->cause <= CAUSE_LOGIN_NO_RESOURCES) ||

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What a portal told is taken over. There may be thousands of targets with many addresses each, so it
- * goes in pieces, and others have their turns of the loop in between. The store gets it in pieces, too, each
- * when the one before is on disk.
+ * Applies the result of a discovery to the list of targets. A result can have thousands of targets
+ * with many addresses each, so it is applied in batches, and other events are handled in between.
+ * It is also written to the state database in batches, each after the previous one has been
+ * committed.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -13,31 +14,34 @@
 #include "sessions.h"
 #include "pathd/log.h"
 
-#define PIECE 64       /* targets */
-#define ROWS_PIECE 512 /* of the store */
+#define PIECE 64       /* targets per event loop iteration */
+#define ROWS_PIECE 512 /* records per database write */
 
 struct portal_answer {
 	struct list node; /* in manager->answers */
 	struct portal *portal;
 	struct iscsi_discovery *found;
 	size_t cursor;
-	char spelling[ISCSI_NAME_SIZE]; /* of the record that was taken last */
-	/* The portal's instances: what is left in its own list was told before, and is not any more. */
+	char spelling[ISCSI_NAME_SIZE]; /* target name of the last applied record */
+	/*
+	 * Instances move from the portal's list to ->applied when the result lists them, and on to
+	 * ->reported once commands have been notified. Those left in the portal's list are stale.
+	 */
 	struct list taken;
 	struct list told;
 };
 
-/** On its way to disk; may outlive the portal. */
+/** A discovery result that is being written to the state database. It may outlive the portal. */
 struct kept_answer {
 	struct manager *manager;
 	struct iscsi_address portal;
 	struct iscsi_discovery *found;
 	size_t cursor;
 	uint64_t found_s;
-	bool adds; /* to what is there */
+	bool adds; /* keep the portal's existing records */
 };
 
-/* ---- the store ---- */
+/* ---- state database ---- */
 
 static void free_kept(struct kept_answer *kept)
 {
@@ -55,7 +59,7 @@ static void on_kept(void *owner, int code, const struct fault *fault)
 	if (code < 0)
 		log_line(LOG_LEVEL_ERROR, "the next start will not know all targets: %s",
 			 fault->text);
-	if (!portal || portal->kept != kept) /* removed, or asked again */
+	if (!portal || portal->kept != kept) /* portal removed, or a newer result exists */
 		free_kept(kept);
 	else
 		keep_next(portal, kept);
@@ -95,7 +99,7 @@ static void keep_next(struct portal *portal, struct kept_answer *kept)
 	free_kept(kept);
 }
 
-/* Takes @found. */
+/* Starts storing the result, unless the portal is transient. Consumes @found. */
 static void keep(struct portal *portal, struct iscsi_discovery *found)
 {
 	struct kept_answer *kept = portal->transient ? NULL : calloc(1, sizeof(*kept));
@@ -109,13 +113,16 @@ static void keep(struct portal *portal, struct iscsi_discovery *found)
 	kept->found = found;
 	kept->adds = portal->spared_below > 0;
 	kept->found_s = (uint64_t)time(NULL);
-	portal->kept = kept; /* an older one ends with its next piece */
+	portal->kept = kept; /* an older writer stops after its current batch */
 	keep_next(portal, kept);
 }
 
 /* ---- the targets ---- */
 
-/* Two names that iSCSI takes for one: only one of these targets can be had. */
+/*
+ * Warns about two target names that differ only in case. iSCSI treats them as equal, so only one
+ * target can be used.
+ */
 static void tell_twin(const struct portal *portal, const struct target *target, const char *spelling)
 {
 	events_emit(portal->manager->events,
@@ -150,9 +157,9 @@ static void take_record(struct portal_answer *answer, const struct iscsi_discove
 	target_instance_add_address(instance, &record->address);
 }
 
-/* Each of these does a piece; false: there is nothing left to do. */
+/* Each of the three batch functions below returns false when it has nothing left to do. */
 
-/* A target is taken as a whole: a login may come before the next piece. */
+/* A batch never splits the records of one target, because a login may run before the next batch. */
 static bool take_records(struct portal_answer *answer)
 {
 	struct iscsi_discovery_record record;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Discovery portals. SendTargets runs when a portal is added, at start, and when somebody asks for
- * a refresh; again only if the portal did not answer. What was found is kept, so that targets are known at the next start
- * even while the portal does not answer. What differs for iSNS servers is in isns-server.c.
+ * Discovery portals. SendTargets runs when a portal is added, at startup and on a refresh command,
+ * and is repeated only after a failure. The result is stored, so that the targets are known at the
+ * next start even if the portal does not respond. The parts that differ for iSNS servers are in
+ * isns-server.c.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -14,9 +15,10 @@
 #include "manager/removed.h"
 #include "manager/timer.h"
 
-#define ASK_AGAIN_FIRST_MS 1000U /* storage may come up after its hosts; then twice as long each time, */
-#define ASK_AGAIN_MAX_MS 300000U /* up to this: our limits */
-#define DISCOVERY_SLOTS 16384 /* at the upper end; sessions begin at the lower one */
+/* first retry delay, then doubled; an array may start after its hosts */
+#define ASK_AGAIN_FIRST_MS 1000U
+#define ASK_AGAIN_MAX_MS 300000U /* our limit for the retry delay */
+#define DISCOVERY_SLOTS 16384 /* the highest ISID slots; sessions start at the lowest */
 
 static void emit(struct portal *portal, enum manager_portal_state from, const char *text)
 {
@@ -71,7 +73,7 @@ struct portal *portal_new(struct manager *manager, const struct store_portal *st
 	return take(portal);
 }
 
-/* Targets that only it reported go, too. */
+/* Also frees the targets that only this portal reported. */
 static void drop_instances(struct portal *portal)
 {
 	while (!list_empty(&portal->instances)) {
@@ -96,7 +98,7 @@ void portal_free(struct portal *portal)
 	free(portal);
 }
 
-/* ---- asking ---- */
+/* ---- discovery ---- */
 
 static bool is_asked(const struct portal *portal)
 {
@@ -126,7 +128,7 @@ void portal_on_taken(struct portal *portal, const struct iscsi_discovery_summary
 	else
 		snprintf(text, sizeof(text), "%zu targets", summary->targets);
 	emit(portal, MANAGER_PORTAL_DISCOVERING, text);
-	if (list_empty(&portal->commands)) /* else who gave them goes on */
+	if (list_empty(&portal->commands)) /* otherwise the command's issuer starts the logins */
 		wishes_log_in(portal->manager, NULL);
 	end_discovery(portal);
 }
@@ -150,7 +152,10 @@ void portal_ask_within(struct portal *portal, uint32_t delay_ms)
 	timer_set_earlier(portal->ask_again, manager_now_ms(manager) + delay_ms);
 }
 
-/* Whatever it was: storage that refuses us while it starts may let us in later. */
+/*
+ * Retries after any error, because an array that rejects logins while it starts may accept them
+ * later.
+ */
 static void ask_again_later(struct portal *portal)
 {
 	portal->pause_ms = portal->pause_ms == 0 ? ASK_AGAIN_FIRST_MS :
@@ -208,8 +213,8 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 }
 
 /*
- * A slot that no session uses: the discovery must not look like one of them, nor like that of
- * another portal. The target of both would end the older one.
+ * Uses a slot that no session and no other portal uses. If two logins had the same ISID, the target
+ * would terminate the older session.
  */
 struct iscsi_isid portal_isid(const struct manager *manager, uint32_t number)
 {
@@ -238,7 +243,11 @@ int portal_plan(struct manager *manager, const struct portal_question *question,
 		if (code < 0)
 			return code;
 	}
-	/* Many targets want it for logins only. One with a secret of its own has to prove that here, too. */
+	/*
+	 * Many targets support mutual CHAP only for normal sessions, so the default target secret
+	 * is not used here. A portal with its own target secret must authenticate during discovery
+	 * too.
+	 */
 	if (question->options->credentials.target_secret.length == 0)
 		secret_wipe(&plan->target_secret);
 	if (!chap->required && plan->target_secret.length == 0)
@@ -271,7 +280,7 @@ void portal_discover(struct portal *portal, struct command *command)
 {
 	assert(!is_asked(portal));
 	command_join(&portal->commands, command);
-	/* One that is only asked again stands in the status all the while. */
+	/* A background retry or refresh keeps the previous state visible in the status. */
 	if (command || portal->state == MANAGER_PORTAL_NEW)
 		portal->state = MANAGER_PORTAL_DISCOVERING;
 	portal->auth_attempt = 0;
@@ -281,14 +290,14 @@ void portal_discover(struct portal *portal, struct command *command)
 		ask(portal);
 }
 
-/* Somebody else asked: it has the same answer, all of it. */
+/* Lets @command share a discovery that another command started, and receive its complete result. */
 static void join(struct portal *portal, struct command *command)
 {
 	command_join(&portal->commands, command);
 	portal_answer_tell_again(portal, command);
 }
 
-/* ---- start ---- */
+/* ---- startup ---- */
 
 int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault)
 {
@@ -304,7 +313,7 @@ int portals_load(struct manager *manager, const struct store_image *image, struc
 
 /* ---- commands ---- */
 
-/* A change that waits for the disk. */
+/* A portal change that waits for the state database. */
 struct portal_change {
 	struct manager *manager;
 	struct store_portal stored;
@@ -312,7 +321,7 @@ struct portal_change {
 	struct command *command;
 };
 
-/* Nobody hears what comes of a run of our own. */
+/* A background discovery can be cancelled, because no command waits for its result. */
 void portal_ask_anew(struct portal *portal, struct command *command)
 {
 	if (!list_empty(&portal->commands)) {
@@ -354,7 +363,10 @@ static void on_added(void *owner, int code, const struct fault *fault)
 	free(change);
 }
 
-/* It is there, and is asked again. A file says all its options, a command only those that change. */
+/*
+ * Prepares the update of an existing portal. A configuration file specifies all options, a command
+ * only those that change. Returns true if the portal must be stored again.
+ */
 static bool add_again(struct portal *portal, const struct manager_login_options *given,
 		      struct portal_change *change)
 {
@@ -473,7 +485,7 @@ int portal_remove(const struct portal *portal, const struct manager_reply *reply
 	return code;
 }
 
-/* It is not there. */
+/* Replies to the removal of a portal that does not exist. */
 static int answer_removal(struct manager *manager, const char *text, const struct manager_reply *reply,
 			  struct fault *fault)
 {

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The portal of a lost session does not answer, but the target may still carry out what was sent over
- * it. A login with the same ISID through another portal of the same portal group, or to the same one by another
- * interface, is the same I_T nexus (RFC 7143, 6.3.5): the target takes nothing more of the old session. What it had taken may
- * still be on its way to the disk, so each unit gets a barrier, too; then the session is logged out.
+ * Write drain (see proof.h) through another portal or interface.
+ *
+ * The portal of a failed session does not respond, but the target may still execute the commands
+ * that it received. A login with the same ISID through another portal of the same portal group, or
+ * to the same portal through another interface, is the same I_T nexus. It reinstates the session
+ * (RFC 7143, 6.3.5), so the target accepts no more commands from the old connection. Commands that
+ * it has already accepted may still be running, so each LUN also gets a barrier. The temporary
+ * session is then logged out.
  */
 #include "proof.h"
 
@@ -19,7 +23,10 @@
 
 #define ATTEMPT_MS 1000 /* our limit for each login */
 
-/* Where a row is without a group, its portal's is the best guess. */
+/*
+ * If the open-nexus record has no portal group, the group of the session's portal is the best
+ * guess.
+ */
 static bool is_lost_group(const struct proof *proof, uint32_t portal_group)
 {
 	const uint32_t lost = proof->portal_group != STORE_GROUP_UNKNOWN ? proof->portal_group :
@@ -54,13 +61,16 @@ static bool listed(const struct proof_elsewhere *elsewhere, const struct proof_w
 	return false;
 }
 
-/* A session is up without a list, too, where REPORT LUNS failed. */
+/* The state alone is not enough: a session is also up if REPORT LUNS failed. */
 static bool knows_units(const struct session *session)
 {
 	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.listed;
 }
 
-/* What it has, the lost one had, too: one target shows one initiator the same units in a group. */
+/*
+ * Copies the LUN list of @other. Within a portal group, a target presents the same LUNs to an
+ * initiator.
+ */
 static void learn_units(struct proof *proof, const struct session *other)
 {
 	const struct path *path;
@@ -71,7 +81,10 @@ static void learn_units(struct proof *proof, const struct session *other)
 	proof->complete = true;
 }
 
-/* Those that let another session of ours in, and are not the one that is lost. */
+/*
+ * Collects the routes of other logged-in sessions in the same portal group, except the failed
+ * route.
+ */
 static void list_ways(struct proof *proof)
 {
 	const struct session *lost = proof->session;
@@ -171,7 +184,10 @@ static const struct barrier_events barrier_events = {
 	.ended = on_barrier,
 };
 
-/* Takes @fd. Another nexus is logged out only: it took nothing from ours. */
+/*
+ * Consumes @fd. If the login created a different I_T nexus, it did not reinstate the failed
+ * session, so it is only logged out.
+ */
 static int raise_barrier(struct proof *proof, int fd, const struct iscsi_negotiated *negotiated)
 {
 	const struct plane_session_timers timers = session_timers(proof->session);
@@ -199,7 +215,7 @@ static int raise_barrier(struct proof *proof, int fd, const struct iscsi_negotia
 static void ask(struct proof *proof, int fd, const struct iscsi_negotiated *negotiated)
 {
 	proof->elsewhere.parts = 0;
-	/* The portal changed its group, or led elsewhere by a redirect. */
+	/* The portal may have changed its group, or redirected the login to another group. */
 	proof->elsewhere.same_nexus =
 		negotiated->has_portal_group && is_lost_group(proof, negotiated->portal_group);
 	if (raise_barrier(proof, fd, negotiated) < 0)
@@ -225,7 +241,10 @@ void proof_here(struct session *session, int fd, const struct iscsi_negotiated *
 {
 	struct proof_elsewhere *elsewhere = &session->proof->elsewhere;
 
-	/* Somebody may not have waited for it; this login is the same nexus, and ended that. */
+	/*
+	 * A drain through another portal may still be running. This login is the same nexus and has
+	 * replaced it.
+	 */
 	proof_elsewhere_stop(session->proof);
 	session->proof->logged_in = true;
 	elsewhere->ways[0] = way_of(session);
@@ -233,7 +252,7 @@ void proof_here(struct session *session, int fd, const struct iscsi_negotiated *
 	ask(session->proof, fd, negotiated);
 }
 
-/* Returns false when none is left. */
+/* Starts a login on the next route. Returns false if no route is left. */
 static bool log_in_next(struct proof *proof)
 {
 	struct manager *manager = proof->manager;

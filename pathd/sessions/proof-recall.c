@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A daemon that was killed left writes behind, and its clients send them again to the next one. So it
- * is on disk which nexuses may have writes, one row each, before their first write; a row goes when the
- * nexus ends with nothing lost. The next daemon opens a map when each nexus with a row that may have
- * written to its unit was logged in anew, and the unit has told that older writes are over, or time is.
+ * Crash recovery: the write drain (see proof.h) for writes of a previous daemon.
+ *
+ * If the daemon is killed, the target may still execute its writes while the clients resend them
+ * through the next daemon. So each nexus gets an open-nexus record in the state database before its
+ * first write. The record is deleted when the nexus is closed without unacknowledged writes.
+ *
+ * The next daemon publishes a map only after every recorded nexus that may have written to its LUN
+ * has logged in again and completed a barrier, or the drain has timed out.
  */
 #include "proof.h"
 
@@ -15,13 +19,13 @@
 #include "maps/port-switch.h"
 #include "pathd/log.h"
 
-/* A plane that keeps its sessions keeps their writes in order, too. */
+/* A data plane whose sessions outlive the daemon also keeps their writes in order. */
 bool session_leaves_writes(const struct session *session)
 {
 	return !session_kept_by_plane(session);
 }
 
-/* ---- the rows ---- */
+/* ---- open-nexus records ---- */
 
 void session_name_nexus(const struct session *session, struct store_isid *out)
 {
@@ -36,7 +40,10 @@ static void close_row(struct manager *manager, const struct store_isid *nexus)
 {
 	const struct store_change change = { .kind = STORE_CLOSE_NEXUS, .open_nexus.key = *nexus };
 
-	/* Else the next daemon would not wait. A row that is left over costs that one a wait. */
+	/*
+	 * Keep the record while a map waits for an unlisted LUN, so that the next daemon would wait
+	 * too. A leftover record only costs that daemon a delay.
+	 */
 	if (!unasked_behind(manager, nexus->target_name))
 		manager_store(manager, &change, 1, NULL, NULL, NULL);
 }
@@ -48,14 +55,17 @@ static bool same_nexus(const struct store_isid *row, const char *initiator_name,
 	       strcmp(row->initiator_name, initiator_name) == 0;
 }
 
-/* The row of this session's nexus is the proof's. */
+/* Returns true if the drain has no session and holds the open-nexus record of @session's nexus. */
 static bool is_of(const struct proof *proof, const struct session *session)
 {
 	return !proof->session && same_nexus(&proof->row, session->identity.initiator_name,
 					     session->target->name, session->identity.slot);
 }
 
-/* Before a login, a portal's tag may be a guess, or of long ago. */
+/*
+ * Returns the portal group that may have writes of this nexus. Before the first login the portal's
+ * tag is ignored, because it may be a guess or out of date.
+ */
 static uint32_t group_with_writes(const struct session *session)
 {
 	const struct manager *manager = session->nexus.manager;
@@ -76,7 +86,7 @@ void session_open_nexus(struct session *session, struct store_open_nexus *out)
 	out->portal_group = session->identity.open_group = group_with_writes(session);
 }
 
-/* Writes do not wait for it: a redirect is how some targets fail over. */
+/* Writes do not wait for this update, because some targets fail over by redirecting the login. */
 void session_note_group(struct session *session)
 {
 	struct store_change change = { .kind = STORE_OPEN_NEXUS };
@@ -119,7 +129,10 @@ void proof_close_row(const struct proof *proof)
 		if (!other->session && same_nexus(row, other->row.initiator_name,
 						  other->row.target_name, other->row.slot))
 			return;
-	/* Nobody has that nexus any more, and would end its row: each start would wait for it. */
+	/*
+	 * No session or drain is left to delete the record, and every daemon start would wait for
+	 * it.
+	 */
 	close_row(proof->manager, &proof->row);
 }
 
@@ -129,14 +142,14 @@ void session_close_nexus(struct session *session)
 	const struct proof *proof;
 	struct store_isid nexus;
 
-	/* One on its way to disk is there before this is. */
+	/* A pending write of the record reaches the database before the deletion below. */
 	if ((!session->identity.open && !session->identity.isid_pending) ||
 	    !session_leaves_writes(session))
 		return;
 	session->identity.open = false;
 	list_for_each(proof, &manager->proofs, node)
 		if (is_of(proof, session))
-			return; /* the row is the proof's */
+			return; /* the drain still needs the record */
 	session_name_nexus(session, &nexus);
 	close_row(manager, &nexus);
 }
@@ -152,7 +165,10 @@ void proofs_close_nexuses(struct manager *manager)
 	list_for_each(session, &manager->sessions, node) {
 		struct plane_session_stats stats = { 0 };
 
-		/* What was lost with an earlier connection is over where no proof is left. */
+		/*
+		 * If no drain is left, the unacknowledged writes of earlier connections are
+		 * finished.
+		 */
 		if (session->nexus.number != 0)
 			ops->session_stats(manager->plane, session->nexus.id, &stats);
 		if (!session->proof && stats.lost_units == 0)
@@ -160,7 +176,7 @@ void proofs_close_nexuses(struct manager *manager)
 	}
 }
 
-/* ---- the next daemon ---- */
+/* ---- recovery at startup ---- */
 
 void proofs_recall(struct manager *manager, const struct store_image *image)
 {
@@ -190,12 +206,12 @@ void proof_claim(struct session *session)
 	}
 }
 
-/* A path that could not be brought up may have writes as well, and is asked when it can. */
+/* A path whose probe failed may have old writes too. It gets its barrier once a probe succeeds. */
 static int add_silent_paths(struct proof *proof)
 {
 	const struct path *path;
 
-	if (!proof->session->nexus.listed) /* there may be any number of units */
+	if (!proof->session->nexus.listed) /* the LUNs are unknown */
 		return -EAGAIN;
 	list_for_each(path, &proof->session->nexus.paths, node)
 		if (!proof_unit_at(proof, path->lun) &&

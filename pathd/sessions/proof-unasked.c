@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A nexus of a daemon that was killed may have had more units than it shows now: its controller is taking
- * over, or they are not wanted any more. Nobody can be asked about these, so their maps wait until
- * reinstate-timeout after the session has listed its LUNs, and an event tells when they open. One that comes later is as any other.
+ * Crash recovery (proof-recall.c) for LUNs that a session no longer lists.
+ *
+ * A nexus of the killed daemon may have had more LUNs than it has now, because a controller
+ * takeover is in progress or the LUNs are no longer attached. No barrier can be sent to them. Their
+ * maps therefore wait for reinstate-timeout after the session has listed its LUNs, and a warning
+ * event is emitted when they are published. A map that appears after the timeout is treated
+ * normally.
  */
 #include "proof.h"
 
@@ -25,7 +29,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		if (record->map)
 			map_touch(record->map);
 		else
-			record->recall = MAP_RECALL_NONE; /* its unit may be gone for good */
+			record->recall = MAP_RECALL_NONE; /* its LUN may be gone permanently */
 	}
 	list_for_each(session, &manager->sessions, node)
 		session_note_group(session);
@@ -56,9 +60,12 @@ void unasked_end(struct manager *manager)
 	sd_event_source_disable_unref(take(manager->unasked_timer));
 }
 
-/* ---- who was asked ---- */
+/* ---- LUNs that the drain covers ---- */
 
-/* A target shows a unit at the same LUN on each of its sessions, unless the session is seen to have another. */
+/*
+ * Assumes that a target presents a logical unit at the same LUN on all sessions, unless the drain's
+ * own session has a different map at that LUN.
+ */
 const struct proof_unit *proof_unit_behind(const struct proof *proof, const struct path *path)
 {
 	const struct path *own = proof->session ? path_at(&proof->session->nexus, path->lun) : NULL;
@@ -90,7 +97,7 @@ void unasked_note(const struct proof *proof, struct map_record *record)
 	restart_timer(proof->manager);
 }
 
-/* ---- who waits ---- */
+/* ---- waiting maps ---- */
 
 bool unasked_holds(const struct manager *manager, const struct map_record *record)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Writes that were lost with a nexus may still be carried out, and must not land on newer data. The
- * plane holds them until each unit has told that everything older is over: on the session itself
- * when it is back, or through another portal of its group. reinstate-timeout runs only while the portal
- * group does not respond and another path is usable.
+ * Write drain: lifecycle and timeouts. See proof.h for the concept.
+ *
+ * The data plane holds the unacknowledged writes of a failed nexus until their LUN has completed a
+ * barrier, either on the reinstated session or through another portal of the group.
+ * reinstate-timeout runs only while the portal group does not respond and another path is usable.
  */
 #include "proof.h"
 
@@ -17,20 +18,21 @@
 #include "manager/timer.h"
 
 /*
- * Time is counted in parts, so that a host that stood still for long counts one of them only, and
- * hears first what has come meanwhile.
+ * reinstate-timeout is counted in timer ticks. If the host stalls for a long time, only one tick is
+ * counted, and responses that arrived in the meantime are processed before the drain times out.
  */
 #define PARTS 5
-#define LONG_MS 10000 /* our limit: a proof that takes longer is told, */
-#define PROOF_MAX_MS 600000 /* and one that takes this long never comes; of a plane's commands, too */
-#define QUIET_MS 30000 /* our limit: so long all I/O of a unit waits for a barrier, not only lost writes */
+#define LONG_MS 10000 /* our limit: a longer drain causes a warning */
+#define PROOF_MAX_MS 600000 /* upper limit of a drain, and of a data plane command */
+/* our limit: how long a barrier pauses all I/O to its LUN, not only the unacknowledged writes */
+#define QUIET_MS 30000
 
 static uint32_t timeout_ms(const struct manager *manager)
 {
 	return manager->setup.config->session.reinstate_timeout_ms;
 }
 
-/* However lively the target is. */
+/* The time limit that applies even if the target keeps responding. */
 static uint32_t limit_ms(const struct manager *manager)
 {
 	const uint32_t held_ms = manager->setup.plane_ops->holds_lost_ms;
@@ -52,7 +54,7 @@ uint32_t session_portal_group(const struct session *session)
 	return address->has_tag ? address->tag : STORE_GROUP_UNKNOWN;
 }
 
-/* ---- the end ---- */
+/* ---- completion ---- */
 
 static void tell_plane(const struct proof *proof, const uint64_t *lun)
 {
@@ -109,7 +111,7 @@ static void free_proof(struct proof *proof)
 	sd_event_source_disable_unref(proof->timer);
 	list_remove(&proof->node);
 	if (proof->recalled)
-		proof_end_recalled(proof); /* first: a unit that it did not ask keeps the row */
+		proof_end_recalled(proof); /* first, because an unlisted LUN keeps the record */
 	proof_close_row(proof);
 	free(proof->units);
 	free(proof);
@@ -135,11 +137,13 @@ bool proof_check(struct proof *proof)
 	return false;
 }
 
-/* ---- time ---- */
+/* ---- timeouts ---- */
 
 /*
- * Or will ask: see proof_on_path(), which hears of a probe's end at the end of the turn. For writes of before
- * the daemon's start any path will do, also one that is not listed yet.
+ * Returns true if a barrier for @unit is running, or will start when its path has been probed. A
+ * probe that has just finished counts, because write_drain_on_path_probed() runs at the end of the
+ * event loop iteration. For the writes of a previous daemon any path at the LUN will do, even one
+ * that is not listed yet.
  */
 static bool asks_at_path(const struct proof *proof, const struct proof_unit *unit)
 {
@@ -154,14 +158,21 @@ static bool asks_at_path(const struct proof *proof, const struct proof_unit *uni
 	       (path->probe || !list_empty(&path->in_line) || !list_empty(&path->probed));
 }
 
-/* @unit: NULL: somebody who knows which there are. */
+/*
+ * Returns true if the drain can make progress, which restarts reinstate-timeout.
+ * @unit: NULL while waiting for the list of LUNs
+ */
 static bool somebody_answers(const struct proof *proof, const struct proof_unit *unit)
 {
 	if (!proof->session || proof_has_moved(proof))
 		return false;
 	if (proof->session->nexus.number != 0)
 		return unit ? asks_at_path(proof, unit) : proof->reinstated;
-	/* A pause before the first login of an outage, or its place in line, is ours: nobody was asked. */
+	/*
+	 * The backoff before the first login of an outage and the wait for login throttling are
+	 * pathd's own delays. The target has not been contacted yet, so they do not count as a
+	 * missing response.
+	 */
 	return proof->slow || proof_elsewhere_answers(proof) ||
 	       login_driver_is_heard(proof->session->link.driver) ||
 	       (proof->session->retry.fault.code == 0 &&
@@ -234,8 +245,8 @@ struct tick {
 };
 
 /*
- * Counts one part of the timeout. Returns true if the drain has timed out.
- * @unit: NULL for the list of LUNs, as in somebody_answers()
+ * Counts one tick of the timeout. Returns true if the drain has timed out.
+ * @unit: NULL for the list of LUNs, as in is_making_progress()
  */
 static bool count(struct proof *proof, struct proof_unit *unit, struct tick *tick)
 {
@@ -264,7 +275,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct proof *proof = owner;
 	struct session *session = proof->session;
-	/* It waits for the proof, to log in or to end. */
+	/* The session is waiting for the drain before it logs in or is removed. */
 	const bool waits = session && (proof_elsewhere_runs(proof) || !session->nexus.wanted);
 	const struct proof_unit *unanswered = NULL;
 	struct tick tick = { 0 };
@@ -299,7 +310,11 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		set_timer(proof);
 		if (proof->recalled && proof->complete)
 			proof_let_maps_open(proof);
-		/* Its login ends the barrier, being the same nexus; but it has other units, too. */
+		/*
+		 * After reinstate-timeout, reconnect for the sake of the session's other LUNs,
+		 * although the login aborts the barrier on the temporary connection, which is the
+		 * same nexus.
+		 */
 		if (++proof->elsewhere.parts == PARTS && proof->elsewhere.barrier &&
 		    session->nexus.wanted && !session_kept_by_plane(session))
 			session_connect(session, false);
@@ -311,7 +326,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- the beginning ---- */
+/* ---- creation ---- */
 
 struct proof_unit *proof_unit_at(const struct proof *proof, uint64_t lun)
 {
@@ -345,7 +360,7 @@ int proof_add_unit(struct proof *proof, uint64_t lun, uint32_t block_bytes, uint
 	return 0;
 }
 
-/* It has lost writes again, or for the first time. */
+/* Adds a LUN that has unacknowledged writes, or resets its entry if it has new ones. */
 static int add_lost(struct proof *proof, uint64_t lun)
 {
 	const struct manager *manager = proof->manager;
@@ -462,7 +477,7 @@ void proof_begin(struct session *session, uint32_t nexus)
 			 session->nexus.id);
 }
 
-/* ---- what happens to the session ---- */
+/* ---- session events ---- */
 
 bool proof_can_ask(const struct session *session)
 {
@@ -495,7 +510,10 @@ void proof_leave(struct session *session)
 	session->proof = NULL;
 }
 
-/* Only a login to the same portal group is the same nexus; once elsewhere, no later one tells for both. */
+/*
+ * Only a login to the same portal group reinstates the nexus. After a login to another group, no
+ * later login can confirm the writes of both.
+ */
 void proof_on_login(struct session *session)
 {
 	struct proof *proof = session->proof;
@@ -523,7 +541,7 @@ void proof_on_path(struct path *path)
 
 	if (!proof || !proof->reinstated)
 		return;
-	/* Whatever it has may have been written to. */
+	/* In crash recovery, any LUN of the session may have been written to. */
 	if (!proof->complete && !proof_unit_at(proof, path->lun))
 		proof_add_unit(proof, path->lun, path->dsm.unit.geometry.block_bytes, path->id);
 	unit = proof_unit_at(proof, path->lun);

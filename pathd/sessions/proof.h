@@ -1,41 +1,50 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A proof: which writes of a lost nexus may still land, and who is asked about them. The plane holds
- * what was lost until it is told, unit by unit. For proof*.c and task-barrier.c.
+ * Write drain: confirmation that the unacknowledged writes of a failed I_T nexus have finished.
+ *
+ * The target may still execute such a write, which would overwrite newer data if the write had
+ * already been resent on another path. So the data plane holds these writes until the drain
+ * releases them, LUN by LUN. The confirmation is a barrier, an ORDERED read (dsm-barrier.h), sent
+ * after the session was reinstated. On LIO the reinstating login is sufficient. A crash recovery
+ * drain does the same for the writes of a previous daemon that was killed.
+ *
+ * This header is for proof*.c, write-drain-outage.c and task-barrier.c.
  */
 #pragma once
 
 #include "sessions.h"
 
-#define PROOF_WAYS_MAX 4 /* our limit: tried in one go */
+#define PROOF_WAYS_MAX 4 /* our limit: alternative routes tried per round */
 
-/** A unit that lost writes. */
+/** A LUN that has unacknowledged writes. */
 struct proof_unit {
 	uint64_t lun;
-	uint32_t block_bytes; /* 0: not known */
-	uint32_t path_id;     /* that led there; another path there is another unit. 0: none did */
-	struct task *task;    /* asks on the session itself; or NULL */
-	bool over;            /* the plane was told */
-	uint64_t since_ms;    /* it is waited for */
-	uint64_t barrier_ms;  /* since when one is out, and the plane sends nothing; 0: none, or too long */
-	unsigned int silent;  /* looks in a row that found nobody who could tell */
+	uint32_t block_bytes; /* 0: unknown */
+	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
+	uint32_t path_id;
+	struct task *task;    /* barrier on the session itself, or NULL */
+	bool over;            /* drained or timed out; the data plane was notified */
+	uint64_t since_ms;    /* start of the wait */
+	/* since when the data plane pauses the LUN for a barrier; 0: not paused */
+	uint64_t barrier_ms;
+	unsigned int silent;  /* consecutive timer ticks without a response from the portal group */
 	bool paused;          /* at the last tick, no path could have taken a write */
 	bool blocks_map;      /* kernel data plane: the map's paths stay disabled until ->over */
 	char wwid[STORE_WWID_SIZE]; /* of the LUN's map; "": none, or not known */
 };
 
-/** Where a login can ask: a portal, and the interface to leave by, as in struct login_plan. */
+/** A route for a drain login: a portal and an outgoing interface, as in struct login_plan. */
 struct proof_way {
 	struct iscsi_address address;
 	char from[PLANE_FROM_SIZE];
 };
 
-/** Through other portals of the group, or other interfaces. */
+/** State of a drain on a temporary connection, usually through another portal or interface. */
 struct proof_elsewhere {
 	struct login_driver *driver;
 	struct barrier *barrier;
-	bool same_nexus; /* the login ended in the same portal group */
-	unsigned int parts; /* of reinstate-timeout, since the barrier was raised */
+	bool same_nexus; /* the login reached the portal group of the failed nexus */
+	unsigned int parts; /* timer ticks since the barriers were started */
 	struct proof_way ways[PROOF_WAYS_MAX];
 	size_t count;
 	size_t next;
@@ -44,51 +53,70 @@ struct proof_elsewhere {
 struct proof {
 	struct list node; /* in manager->proofs */
 	struct manager *manager;
-	struct session *session; /* NULL: it has ended, and only time is left */
+	struct session *session; /* NULL: no session, so the drain can only time out */
 	uint32_t session_id;
-	uint32_t nexus;          /* that was lost; those before it count, too; 0: only an earlier daemon's */
-	uint32_t portal_group;   /* that these were in: a tag, or STORE_GROUP_… */
-	bool reinstated;         /* the session is in again as the same nexus */
-	bool slow;               /* so was the last login that failed: somebody is there */
+	uint32_t nexus; /* failed nexus, including all earlier ones; 0: only a previous daemon's */
+	uint32_t portal_group;   /* where the writes were sent: a tag or STORE_GROUP_* */
+	bool reinstated;         /* the session has logged in again as the same I_T nexus */
+	bool slow; /* the last failed login did reach the target (login_result.slow) */
 	bool logged_in;          /* the last login at its own portal succeeded, to send the barriers only */
 	bool released;           /* kernel data plane: the held I/O was returned to the blocked maps */
 	uint64_t since_ms;
-	bool told;               /* that it takes long */
-	bool recalled;           /* an earlier daemon lost them */
-	struct store_isid row;   /* that it keeps in the state database while no session does */
-	bool complete;           /* ->units are all that there are; a recalled one learns them */
-	unsigned int silent;     /* until then: as of a unit */
+	bool told;               /* the warning about a long drain was emitted */
+	bool recalled;           /* crash recovery: the writes are from a previous daemon */
+	struct store_isid row;   /* key of the open-nexus record that it holds without a session */
+	bool complete;           /* ->units is complete; crash recovery must first list the LUNs */
+	unsigned int silent;     /* as in struct write_drain_lun, until ->complete */
 	bool paused;             /* likewise */
-	bool never_listed;       /* time made it complete, and an event has said so */
+	bool never_listed;       /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
 	struct proof_elsewhere elsewhere;
 	struct proof_unit *units;
 	size_t count;
 };
 
-/** The session has been another nexus since, and cannot tell. */
+/**
+ * Returns true if the session has since logged in to another portal group. It is then a different
+ * I_T nexus and cannot confirm the drain.
+ */
 static inline bool proof_has_moved(const struct proof *proof)
 {
 	return proof->portal_group == STORE_GROUP_SEVERAL;
 }
 
-/** Where writes are that went to @a or to @b, each a portal group tag or STORE_GROUP_…. */
+/**
+ * Merges two portal group values, each a tag or STORE_GROUP_*. Different tags give
+ * STORE_GROUP_SEVERAL.
+ */
 uint32_t proof_join_groups(uint32_t a, uint32_t b);
-/** Of its last login, or that its portal is said to have; or STORE_GROUP_UNKNOWN. */
+/**
+ * Returns the portal group tag from the last login or else from discovery, or STORE_GROUP_UNKNOWN.
+ */
 uint32_t session_portal_group(const struct session *session);
 
-/** NULL: the unit is none of these. */
+/** Returns the drain's entry for @lun, or NULL. */
 struct proof_unit *proof_unit_at(const struct proof *proof, uint64_t lun);
-/** A barrier for it is out, through whichever portal, or is not. */
+/**
+ * Notifies the data plane whether a barrier for @unit is outstanding (@out), through any portal.
+ */
 void proof_unit_barrier(struct proof *proof, struct proof_unit *unit, bool out);
-/** No older write to the unit can land any more, or (not @proven) that is given up: tell the plane. */
+/**
+ * Marks @unit as finished and lets the data plane release its writes.
+ * @confirmed: true if the old writes are known to have finished, false after a timeout
+ */
 void proof_unit_over(struct proof *proof, struct proof_unit *unit, bool proven);
-/** Frees the proof when all its units are over; true while it lives. */
+/** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
 bool proof_check(struct proof *proof);
 
-/** A unit that may have writes of before; not known by a path where @path_id is 0. */
+/**
+ * Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. Returns 0 or
+ * -ENOMEM.
+ */
 int proof_add_unit(struct proof *proof, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
-/** One for a nexus that an earlier daemon left open. Returns 0 or -ENOMEM. */
+/**
+ * Creates a crash recovery drain for a nexus that a previous daemon left open. Returns 0 or
+ * -ENOMEM.
+ */
 int proof_recall(struct manager *manager, const struct store_open_nexus *nexus);
 
 /* write-drain-outage.c */
@@ -111,35 +139,51 @@ void drains_release_map(const struct map *map);
 bool drains_block_map(const struct map *map);
 
 /* proof-recall.c */
-/** Some of what a recalled proof is for may be over: maps that waited for it look again. */
+/**
+ * Schedules a new check of the unpublished maps that may be waiting for this crash recovery drain.
+ */
 void proof_let_maps_open(const struct proof *proof);
-/** A recalled proof is over, or the daemon ends. */
+/**
+ * Called when a crash recovery drain is freed, because it has finished or the daemon is exiting.
+ */
 void proof_end_recalled(const struct proof *proof);
-/** The same for every proof: its row goes, or tells of the writes of its nexus's session alone. */
+/**
+ * Called when any drain is freed. Deletes the open-nexus record if no session or other drain needs
+ * it, or updates it to cover only the writes of the session.
+ */
 void proof_close_row(const struct proof *proof);
 
 /* proof-unasked.c */
-/** The daemon starts and has found rows: the maps that it knows by now may have writes of before. */
+/**
+ * Marks all known maps as possibly having old writes. Called at startup if open-nexus records
+ * exist.
+ */
 void unasked_begin(struct manager *manager);
 void unasked_end(struct manager *manager);
-/** The unit of a recalled proof that @path, of any session, leads to; NULL: none of them. */
+/**
+ * Returns the LUN of a crash recovery drain that @path, which may belong to any session, reaches;
+ * or NULL.
+ */
 const struct proof_unit *proof_unit_behind(const struct proof *proof, const struct path *path);
-/** A recalled proof is complete: where the unit of @record is not among its units, only time tells. */
+/**
+ * Called once a crash recovery drain has its LUN list. If the LUN of @record is not on it, no
+ * barrier can be sent, and the map has to wait for reinstate-timeout.
+ */
 void unasked_note(const struct proof *proof, struct map_record *record);
-/** Must the map of @record wait for that time? */
+/** Returns true if the map of @record is waiting for that timeout. */
 bool unasked_holds(const struct manager *manager, const struct map_record *record);
-/** Must any map of this target? NULL: of whichever. */
+/** Returns true if any map of @target_name (NULL: of any target) is waiting for that timeout. */
 bool unasked_behind(const struct manager *manager, const char *target_name);
-/** The map of @record is open. */
+/** Called when the map of @record is published. Emits a warning if its drain was not confirmed. */
 void unasked_on_open(struct manager *manager, struct map_record *record);
 
 /* proof-elsewhere.c */
 void proof_elsewhere_stop(struct proof *proof);
-/** Does the session wait for it? */
+/** Returns true while a login or barrier is running on the temporary connection. */
 bool proof_elsewhere_runs(const struct proof *proof);
-/** Is somebody there? */
+/** Returns true if the temporary connection has reached the target. */
 bool proof_elsewhere_answers(const struct proof *proof);
 
 /* task-barrier.c */
-/** Ask @unit through @path, on the session itself. */
+/** Starts a barrier for @unit through @path, on the reinstated session itself. */
 void task_barrier(struct path *path, struct proof *proof, struct proof_unit *unit);

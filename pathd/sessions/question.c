@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A portal is asked for its targets by somebody who keeps them himself: here nothing stays of it. */
+/*
+ * One-shot SendTargets discovery. The result goes to the caller; pathd keeps neither the portal nor
+ * its targets.
+ */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -100,7 +103,7 @@ int manager_discover(struct manager *manager, const char *portal,
 		return fault_set(fault, -ENOMEM, "no memory for a discovery");
 	list_append(&manager->questions, &question->node);
 	question->manager = manager;
-	/* The next portal's: what is asked at the same time must not look alike to a target. */
+	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */
 	question->number = manager->last_portal++;
 	code = iscsi_address_parse(portal, &question->portal, fault);
 	if (code == 0)

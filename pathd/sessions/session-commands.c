@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which sessions a command means; rescan, drop. */
+/* Session selection for commands, and the rescan and drop commands. */
 #include <errno.h>
 #include <string.h>
 
@@ -49,7 +49,7 @@ static void rescan(struct nexus *nexus, struct command *command)
 				     &(struct fault){ .code = -ENOTCONN, .text = "not logged in" });
 		return;
 	}
-	if (nexus->rescan_command) /* whose scan begins anew, for both */
+	if (nexus->rescan_command) /* the scan restarts and serves both commands */
 		command_part_session(command, name, "another command looks there, too", nexus->id, NULL);
 	else
 		nexus->rescan_command = command_hold(command);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How a session comes up: admission, login, attach, bring-up of its paths. */
+/*
+ * Session establishment: login throttling, login, attachment to the data plane, and path
+ * initialization.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,21 +14,25 @@
 #include "sessions.h"
 #include "manager/timer.h"
 
-#define CROWD 8                /* other logins that go on; with more, a session is one of many */
-#define UNKNOWN_CONNECT_MS 3500 /* two repeated SYNs, for an address that may lead nowhere from here */
-#define PROOF_PATIENCE_MS 5    /* a portal that has not let us in by then is asked elsewhere */
+#define CROWD 8                /* more concurrent logins than this are a login burst */
+/* two SYN retransmissions, for an address that may be unreachable */
+#define UNKNOWN_CONNECT_MS 3500
+#define PROOF_PATIENCE_MS 5    /* if the login takes longer, drain through another portal */
 #define PROOF_PATIENCE_MAX_MS 15
 
 /* ---- the login ---- */
 
-/* Who made a session that was taken over gave it an ISID of his: only that asks about what it lost. */
+/*
+ * An adopted session has the ISID that its creator chose. Only a login with that ISID can drain its
+ * writes.
+ */
 static struct iscsi_isid choose_isid(const struct session *session)
 {
 	return session->proof && session->link.negotiated ? session->link.negotiated->isid
 							  : session->identity.isid;
 }
 
-/* Where a portal with IPsec has sent it before is no way round that. */
+/* A remembered redirect must not bypass the IPsec requirement of the configured portal. */
 static struct iscsi_address choose_address(const struct session *session)
 {
 	const struct iscsi_address *moved_to = session->link.moved_to;
@@ -54,7 +61,10 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	plan->address = choose_address(session);
 	strcpy(plan->from, session->identity.from);
 	plan->isid = choose_isid(session);
-	/* Every other attempt asks: the host may have moved. */
+	/*
+	 * Every second attempt resolves the name again, because the host's address may have
+	 * changed.
+	 */
 	plan->recalls = session->nexus.reached && session->retry.attempts % 2 == 0;
 	if (session_kept_by_plane(session) && !session->proof)
 		plan->carrier = (struct login_carrier){
@@ -214,9 +224,10 @@ static void remember_link(struct session *session, const struct login_result *re
 }
 
 /*
- * A plane that keeps the session sends what it holds as soon as that is in again. So while lost
- * writes may still land, a login is the manager's own, and ends when the units have been asked. So it is,
- * too, where the session was logged out with writes on their way.
+ * Handles a login that only serves the write drain. A data plane that keeps the session would
+ * resend its held writes as soon as the session is back. So while old writes may still be executed,
+ * the manager keeps the connection to itself and logs out after the barriers. The same applies to a
+ * session that was logged out with writes in flight.
  */
 static void on_own_login(struct session *session, const struct login_result *result)
 {
@@ -224,7 +235,7 @@ static void on_own_login(struct session *session, const struct login_result *res
 		proof_here(session, result->fd, result->negotiated);
 		return;
 	}
-	close(result->fd); /* time was over first */
+	close(result->fd); /* the drain has already timed out */
 	if (session->nexus.wanted)
 		session_connect(session, true);
 	else
@@ -290,7 +301,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		session_connect(session, true);
 		return;
 	}
-	free(take(session->link.moved_to)); /* the old place may know better */
+	free(take(session->link.moved_to)); /* the original portal may have a newer redirect */
 	session->retry.attempts++;
 	login_failure_count(session->nexus.manager, fault);
 	session->retry.fault = *fault;
@@ -308,7 +319,10 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	session_wait(session, retry);
 }
 
-/* IPsec was asked for while it ran. */
+/*
+ * Returns true if the connection has no IPsec, but IPsec was configured for the portal during the
+ * login.
+ */
 static bool is_too_plain(const struct session *session, const struct login_result *result)
 {
 	struct manager *manager = session->nexus.manager;
@@ -360,7 +374,9 @@ static int start_login(struct session *session, struct fault *fault)
 	return code;
 }
 
-/* A login that cannot even start fails from the timer: nobody is called from inside a command. */
+/*
+ * Reports a login that could not start from the timer, so that no callback runs inside a command.
+ */
 static void fail_later(struct session *session, const struct fault *fault)
 {
 	session->retry.fault = *fault;

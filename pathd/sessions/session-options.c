@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Options of sessions. What came from the portal that found the target, or from the target's entry, changes
- * there: so a secret is given once, and each session has it from its next login on.
+ * Session options. A session follows changes of the options that it inherited from its discovery
+ * portal or static target. A secret therefore needs to be set only once, and every session uses it
+ * from its next login.
  */
 #include <errno.h>
 #include <string.h>
 
 #include "sessions.h"
 
-/* Of what @options have from elsewhere: as it is said there now. */
+/*
+ * Fills @out with the current portal and target values of the options that @options has inherited.
+ */
 static void inherit(const struct target *target, const struct iscsi_address *address,
 		    const struct store_options *options, struct store_options *out)
 {
@@ -27,8 +30,9 @@ static void inherit(const struct target *target, const struct iscsi_address *add
 }
 
 /*
- * Who gave no secret for the target meant the one that is set for all. When that was taken away while nobody
- * was logged in, nobody is to prove it any more; a session that is there goes on with it, see former.c.
+ * Mutual CHAP without a target secret relies on the node's default secret. If that was removed
+ * while the login had no session, the login becomes one-way CHAP. An existing session keeps the old
+ * secret; see former.c.
  */
 void options_for_session(const struct target *target, const struct iscsi_address *address,
 			 const struct store_options *from, struct store_options *to)
@@ -45,8 +49,9 @@ void options_for_session(const struct target *target, const struct iscsi_address
 }
 
 /*
- * One that is not in yet goes on with what is said now: so a wrong secret is mended. One that is in stays so:
- * its timers change, and the rest counts when it logs in again, for whatever reason.
+ * A session that is not logged in uses the new options for its next attempt, so a wrong secret can
+ * be corrected. A session that is logged in stays connected: its timers change now, and the other
+ * options apply at its next login.
  */
 int session_change_options(struct session *session, const struct store_options *said, uint32_t dropped)
 {
@@ -73,7 +78,10 @@ int session_change_options(struct session *session, const struct store_options *
 	session_retime(session);
 	if (session->kept_for_boot)
 		login_keep_for_boot(session);
-	/* What is on its way was told otherwise, and would count as authenticated in this way. */
+	/*
+	 * Restart a running login. It uses the old options, but would be recorded as authenticated
+	 * with the new ones.
+	 */
 	if (session->link.driver) {
 		session_cancel_login(session);
 		session_connect(session, true);

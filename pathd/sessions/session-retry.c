@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How a session goes down and comes back: at once, with the same ISID, which also makes the target
- * give up the lost nexus' tasks; then with growing, jittered pauses.
+ * Session failure and reconnect. The first login is attempted immediately and with the same ISID,
+ * which also makes the target abort the tasks of the failed nexus. Further attempts use a growing,
+ * jittered delay.
  */
 #include <string.h>
 #include <sys/random.h>
@@ -12,10 +13,11 @@
 #include "sessions.h"
 #include "manager/timer.h"
 
-#define MISSED_PAUSE_MAX_MS 500 /* our limit: after a young death, while I/O waits for it */
-#define TIME2WAIT_MAX_S 60 /* our limit: a target that is not ready after that refuses us */
+/* our limit for the flapping delay while I/O waits for the session */
+#define MISSED_PAUSE_MAX_MS 500
+#define TIME2WAIT_MAX_S 60 /* our limit; a target that needs longer can reject the login */
 
-/* ---- pauses ---- */
+/* ---- backoff ---- */
 
 void session_pace(const struct session *session, struct pace *out)
 {
@@ -30,7 +32,7 @@ void session_pace(const struct session *session, struct pace *out)
 	};
 }
 
-/* +-30 %, so that sessions that were lost together do not come back together. */
+/* Varies the delay by +-30 %, so that sessions that failed together do not reconnect together. */
 static uint32_t jitter(uint32_t pause_ms)
 {
 	uint16_t draw = UINT16_MAX / 2;
@@ -70,7 +72,7 @@ void session_wait(struct session *session, enum iscsi_login_retry retry)
 	nexus_set_state(&session->nexus, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_WAITING,
 			  session->told ? NULL : session->retry.fault.text);
 	session->told = true;
-	nexus_await_no_more(&session->nexus); /* given up for now */
+	nexus_await_no_more(&session->nexus); /* maps stop waiting for an adopted session */
 }
 
 void session_on_proof(struct session *session)
@@ -81,7 +83,7 @@ void session_on_proof(struct session *session)
 		session_end(session);
 		return;
 	}
-	/* Where a proof is still out a plane that keeps the session cannot have it back yet. */
+	/* While the drain is pending, a data plane that keeps the session must not get it back. */
 	if (session->retry.fault.code < 0 ||
 	    (session->proof && (session_kept_by_plane(session) || !wanted)))
 		session_wait(session, ISCSI_LOGIN_RETRY_SOON);
@@ -91,7 +93,10 @@ void session_on_proof(struct session *session)
 		session_connect(session, false);
 }
 
-/* What the timer means is the state's: retry, lost patience, logout unanswered. */
+/*
+ * Depending on the state, the timer means: retry the login, drain through another portal because
+ * the login is slow, or stop waiting for the Logout Response.
+ */
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct session *session = owner;
@@ -112,7 +117,10 @@ int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		break;
 	case MANAGER_SESSION_CONNECTING:
 		session->retry.hurried = true;
-		/* Taking it back first: two logins with one ISID would throw each other out. */
+		/*
+		 * Cancel the running login, because two logins with the same ISID would terminate
+		 * each other.
+		 */
 		if (proof_elsewhere(session))
 			session_cancel_login(session);
 		break;
@@ -126,17 +134,18 @@ int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- losses ---- */
+/* ---- connection loss ---- */
 
-/* Whichever PDU says it: one must not take a path out of use for hours. */
+/* Caps Time2Wait, whichever PDU carried it, so that a target cannot disable a path for hours. */
 static uint64_t wait_ms(uint32_t time2wait_s, uint32_t most_s)
 {
 	return MIN_OF(time2wait_s, most_s) * 1000ULL;
 }
 
 /*
- * Who offers a Time2Wait means it. One that only the target asks for does not hold back the first
- * attempt: it is about lost writes, which must not wait for seconds.
+ * The negotiated Time2Wait applies only if pathd was configured to offer one. A value that only the
+ * target requests does not delay the first attempt, because unacknowledged writes must not wait for
+ * seconds.
  */
 static uint64_t time2wait_ms(const struct session *session)
 {
@@ -149,7 +158,7 @@ static uint64_t time2wait_ms(const struct session *session)
 		       MAX_OF(ours_s, (uint32_t)TIME2WAIT_MAX_S));
 }
 
-/* What the target said in its Logout Response. */
+/* Returns the Time2Wait from the target's Logout Response. */
 static uint64_t logout_wait_ms(const struct session *session)
 {
 	const struct manager *manager = session->nexus.manager;
@@ -160,7 +169,10 @@ static uint64_t logout_wait_ms(const struct session *session)
 	return wait_ms(stats.time2wait_s, TIME2WAIT_MAX_S);
 }
 
-/* Once in a row. A target ends the session whose name and ISID come again: RFC 7143, 6.3.5. */
+/*
+ * Warns once per series of flaps. A duplicate initiator name is a possible cause, because a target
+ * terminates a session when another login uses its name and ISID (RFC 7143, 6.3.5).
+ */
 static void tell_youth(const struct session *session, enum plane_down reason,
 		       const struct fault *fault)
 {
@@ -193,7 +205,10 @@ static void tell_youth(const struct session *session, enum plane_down reason,
 		    why);
 }
 
-/* A map of its has no other path: whoever else may have our name, I/O waits for this session. */
+/*
+ * Returns true if one of the session's maps has no other path. I/O then waits for this session, so
+ * it must reconnect quickly even if another host uses the same name.
+ */
 static bool is_missed(const struct session *session)
 {
 	const struct path *path;
@@ -214,7 +229,7 @@ static uint32_t youth_pause_ms(struct session *session, uint64_t now_ms)
 					 : pause_ms);
 }
 
-/* At once, unless the session keeps dying young: then with growing pauses. */
+/* Reconnects immediately, unless the session is flapping or Time2Wait applies. */
 static void come_back(struct session *session, enum plane_down reason, uint64_t now_ms)
 {
 	struct session_retry *retry = &session->retry;
@@ -247,11 +262,14 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->link.address[0] = '\0';
 	session->link.local[0] = '\0';
 	session->link.interface[0] = '\0';
-	proof_begin(session, nexus); /* a Logout too may have cut off what ran too long */
+	proof_begin(session, nexus); /* even a logout may have interrupted slow writes */
 	nexus_take_down(&session->nexus);
 	if (reason == PLANE_DOWN_TIMEOUT)
 		silence_on_loss(session);
-	/* Else a login in its place asks about its writes first. */
+	/*
+	 * If a drain is possible, the session logs in once more to drain its writes before it is
+	 * removed.
+	 */
 	if (!session->nexus.wanted && !proof_can_ask(session)) {
 		session_end(session);
 		return;
@@ -261,7 +279,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	else
 		session->drops++;
 	session->retry.down_since_ms = now_ms;
-	session->retry.proof_tried = asked; /* after a Logout the next login comes at once */
+	session->retry.proof_tried = asked; /* after a logout, the next login follows immediately */
 	session->retry.hurried = asked;
 	session->retry.fault.code = 0;
 	session->nexus.refused = false;
@@ -278,17 +296,17 @@ void session_on_async(struct session *session, const struct plane_async *async)
 
 	switch (async->event) {
 	case 1: /* log out within parameter3 seconds; RFC 7143, 11.9.1 */
-	case 4: /* negotiate anew: we do it by logging in again */
+	case 4: /* renegotiate parameters: done by logging in again */
 		if (session->nexus.state != MANAGER_SESSION_LOGGING_OUT)
 			session_log_out(session, MIN_OF(config->logout_drain_ms, deadline_ms / 2));
 		break;
-	case 2: /* the connection, */
-	case 3: /* the session is dropped; come back after Time2Wait */
+	case 2: /* the target drops the connection */
+	case 3: /* the target drops the session; reconnect after Time2Wait */
 		session->retry.not_before_ms =
 			manager_now_ms(session->nexus.manager) +
 			wait_ms(async->parameter2, TIME2WAIT_MAX_S);
 		break;
-	case 0: /* a SCSI event: something about the units changed */
+	case 0: /* SCSI event: the LUNs may have changed */
 		task_scan(&session->nexus);
 		break;
 	default:

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What people and programs see of sessions, and of ports of other transports, where nobody logs in. */
+/*
+ * JSON descriptions and status views of iSCSI sessions, and of ports of other transports, which
+ * have no login.
+ */
 #include <json-c/json.h>
 #include <strings.h>
 
@@ -10,7 +13,7 @@
 
 #define SHOWN_ISID_SIZE 16
 
-static const struct session no_session; /* of a port */
+static const struct session no_session; /* placeholder for a port of another transport */
 
 static const struct session *session_of(struct nexus *nexus)
 {
@@ -33,9 +36,9 @@ static const char *last_error(const struct session *session)
 		       "";
 }
 
-/* ---- what was agreed ---- */
+/* ---- negotiated parameters ---- */
 
-/* All zero while it is not logged in. */
+/* Returns all zeroes while the session is not logged in. */
 static const struct iscsi_negotiated *agreed_by(const struct session *session)
 {
 	static const struct iscsi_negotiated nothing;
@@ -62,9 +65,9 @@ static struct json_object *describe_agreed(const struct iscsi_parameters *agreed
 	return out;
 }
 
-/* ---- what its logins use, and who said so ---- */
+/* ---- login options and their sources ---- */
 
-/* @bit: of the option in ->from_portal and ->from_target */
+/* @bit is the option's bit in ->from_portal and ->from_target. */
 static const char *source_of(const struct store_options *options, uint32_t bit, bool given)
 {
 	if (!given)
@@ -94,13 +97,20 @@ static struct json_object *describe_option(const struct session *session,
 	return out;
 }
 
-/* Others were given since, which have not let it in yet. */
+/*
+ * Returns true if the session is logged in and has new credentials that the target has not accepted
+ * yet.
+ */
 static bool is_in_by_former(const struct session *session)
 {
 	return session->former.options && session->nexus.number != 0;
 }
 
-/* While it is in: how it came in. A target need not have asked, and no kernel keeps whether it has. */
+/*
+ * For a logged-in session, returns the method that was actually used. The target may have skipped
+ * authentication, and the kernel does not record that, so the method of an adopted session can be
+ * unknown.
+ */
 static const char *auth_of(const struct session *session, const struct store_options *options)
 {
 	const struct config_chap *chap = &session->nexus.manager->setup.config->chap;
@@ -184,7 +194,7 @@ static struct json_object *describe_connection(struct nexus *nexus)
 	return out;
 }
 
-/* What the kernel calls it; a plane without devices has no names for it. */
+/* Adds the kernel's names for the session. A data plane without kernel devices has none. */
 static void put_device(struct json_object *out, const struct nexus *nexus)
 {
 	const struct manager *manager = nexus->manager;
@@ -317,7 +327,7 @@ struct json_object *manager_describe_session_stats(struct manager *manager)
 	return list(manager, NULL, -1, describe_stats);
 }
 
-/* ---- for who decides ---- */
+/* ---- status views ---- */
 
 static bool has_session_up(const struct target *target)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A session: one I_T nexus we want to have. It keeps its number and its ISID over every
- * reconnect; the ISID is on disk before it is used for the first time.
+ * Session lifecycle. A session is an I_T nexus that pathd keeps logged in. Its ID and ISID stay the
+ * same across reconnects, and the ISID is stored in the state database before its first use.
  */
 #include "sessions.h"
 
@@ -34,7 +34,7 @@ void session_answer(struct session *session, const char *detail, const struct fa
 	commands_release(&session->login_commands);
 }
 
-/* ---- the ISID goes to disk ---- */
+/* ---- storing the ISID ---- */
 
 struct isid_change {
 	struct manager *manager;
@@ -50,9 +50,9 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	if (code == 0)
 		isids_stored(change->manager->isids, &change->isid);
 	if (!session || !iscsi_isid_equal(&session->identity.isid, &change->isid.isid))
-		return; /* ended meanwhile */
+		return; /* the session was removed or changed its ISID meanwhile */
 	session->identity.isid_pending = false;
-	/* A full disk must not keep us from ours: then a crash of the daemon has no barrier. */
+	/* A full local disk must not prevent the login. The session then has no crash recovery. */
 	if (code < 0 && session->identity.isid_stored)
 		log_line(LOG_LEVEL_WARNING, "session %u: cannot note that it may have writes: %s",
 			 session->nexus.id, fault->text);
@@ -60,7 +60,7 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	session->identity.isid_stored |= code == 0;
 	code = session->identity.isid_stored ? 0 : code;
 	if (session->nexus.state != MANAGER_SESSION_CONNECTING)
-		return; /* one that was taken over: its next login sees to it */
+		return; /* an adopted session; its next login handles a failure */
 	if (code < 0) {
 		struct fault told = *fault;
 
@@ -103,7 +103,10 @@ int session_store_isid(struct session *session, struct fault *fault)
 	return 0;
 }
 
-/* Where it has one already that contradicts what is stored, its next login has the stored one. */
+/*
+ * Uses the ISID @kept of an existing session, unless it conflicts with the stored ISIDs. In that
+ * case the next login uses the stored one.
+ */
 static int find_isid(struct session *session, const struct iscsi_isid *kept,
 		     struct store_isid *isid, bool *is_new)
 {
@@ -134,7 +137,9 @@ static int choose_isid(struct session *session, const struct iscsi_isid *kept, s
 	return is_new ? session_store_isid(session, fault) : 0;
 }
 
-/* Its slot's number may have been in use: the one that it got instead stays over a restart. */
+/*
+ * Stores the session ID if the slot's usual ID was taken, so that the new one survives a restart.
+ */
 static void keep_number(const struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
@@ -147,7 +152,7 @@ static void keep_number(const struct session *session)
 		manager_store(manager, &put, 1, NULL, NULL, NULL);
 }
 
-/* ---- life ---- */
+/* ---- creation and destruction ---- */
 
 void session_note_auth(struct session *session)
 {
@@ -203,7 +208,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->options = options_share(manager, &options);
 	session->login_id = request->login_id;
 	session->nexus.awaited = request->awaited;
-	session->boot_login_id = manager->next_login_id++; /* so the next daemon has them in this order */
+	session->boot_login_id = manager->next_login_id++; /* preserves the order after a restart */
 	session->identity.slot = request->slot;
 	session->identity.open_group = STORE_GROUP_UNKNOWN;
 	session->identity.address = *request->address;
@@ -246,7 +251,9 @@ int session_new(struct manager *manager, const struct session_request *request,
 	return 0;
 }
 
-/* Once: what the plane keeps of the session ends with its logout, or now. */
+/*
+ * Makes the data plane discard its state for the session, now or after the logout. Acts only once.
+ */
 static void forget(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
@@ -266,7 +273,11 @@ static bool has_other_way(const struct map_record *record, const struct nexus *e
 	return false;
 }
 
-/* Maps of before the daemon's start, to which no path has led since. A login that fails ends none. */
+/*
+ * Abandons the maps from before the daemon's start that have had no path since and that no other
+ * nexus can reach. This happens only for a session that is deliberately removed, not after a failed
+ * login.
+ */
 static void give_up_maps(const struct nexus *ending)
 {
 	struct manager *manager = ending->manager;
@@ -311,7 +322,7 @@ void session_free(struct session *session)
 		target_tidy(target);
 }
 
-/* ---- the end ---- */
+/* ---- logout and removal ---- */
 
 void session_log_out(struct session *session, uint32_t drain_ms)
 {
@@ -327,7 +338,7 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 
 		path_event(path, &event);
 	}
-	/* The other paths are published before the plane stops sending on this one. */
+	/* Publish tables without this session's paths before the data plane stops sending on it. */
 	while (proofs_reconcile_next(manager))
 		;
 	if (!session->nexus.wanted)
@@ -379,7 +390,9 @@ void session_retire(struct session *session)
 		map_touch(path->map);
 }
 
-/* What the plane was told to forget ends there whatever is wanted now. */
+/*
+ * The removal cannot be cancelled once the data plane has been instructed to discard the session.
+ */
 bool session_can_return(const struct session *session)
 {
 	const struct plane_ops *ops = session->nexus.manager->setup.plane_ops;

@@ -1,143 +1,204 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Portals, targets, logins, and what becomes of writes when a session is lost. What their files call of
- * each other, and what the manager calls of them, file by file. All of it belongs to the loop thread.
+ * Internal interface of pathd/sessions: discovery portals, targets, logins, and the write drain
+ * (see proof.h) after a session fails. Declarations are grouped by source file. Everything runs in
+ * the main event loop thread.
  */
 #pragma once
 
 #include "maps/maps.h"
 #include "objects.h"
 
-/* isns-server.c: of portals that have ->isns */
+/* isns-server.c: for portals that have ->isns */
 /** NULL: out of memory. */
 struct isns_server *isns_server_new(void);
 /** NULL is allowed. */
 void isns_server_free(struct isns_server *server);
-/** Ends with portal_answer_begin() or portal_fail(), unless the portal is OK and tells the same again. */
+/**
+ * Starts a query. It ends with portal_result_begin() or portal_fail(), unless the portal's state is
+ * OK and the list of targets is unchanged.
+ */
 void isns_server_ask(struct portal *portal);
 bool isns_server_is_asked(const struct isns_server *server);
 void isns_server_cancel(struct isns_server *server);
-/** What it told is taken over. */
+/** Schedules the next query. Called after a result has been applied. */
 void isns_server_plan_visit(struct portal *portal);
-/** End this node's registration; the portal may be freed at once. */
+/** Deregisters this node in the background. The portal may be freed immediately. */
 void isns_server_leave(struct portal *portal);
-/** The node may have another name. */
+/** Schedules a query of each server if the node's initiator name has changed. */
 void isns_servers_on_name(struct manager *manager);
 
 /* logout.c */
 void logouts_free(struct manager *manager);
-/** The plane has ended a map that a logout may wait for; or it would not, as @refusal says. */
+/**
+ * Called when the data plane has removed a map that a logout may be waiting for, or has refused to
+ * (@refusal).
+ */
 void logout_on_map(struct map *map, const struct fault *refusal);
 
 /* node.c */
-/** Read the secrets that pathd.conf names again, in the pool. */
+/** Rereads the secret files listed in pathd.conf, in a worker thread. */
 void node_reload_secrets(struct manager *manager);
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 void node_free(struct manager *manager);
-/** That targets must prove where a login has none of its own; length 0: none. */
+/**
+ * Returns the default target secret for mutual CHAP, for logins without their own. Length 0: none.
+ */
 const struct secret_sealed *node_target_secret(const struct manager *manager);
-/** One copy of a name, as long as the manager lives: reservations know nexuses by it. NULL: -ENOMEM. */
+/**
+ * Returns a shared copy of @name that lives as long as the manager, because reservations identify
+ * nexuses by it. Returns NULL if out of memory.
+ */
 const char *node_keep_name(struct manager *manager, const char *name);
-/** Keep new settings of the node, then let them count. @node: manager->node.planned, changed */
+/**
+ * Stores new node settings and then applies them. @node is a modified copy of
+ * manager->node.planned.
+ */
 int node_store(struct manager *manager, const struct store_node *node,
 	       const struct manager_reply *reply, struct fault *fault);
-/** The same for a command that sets name, ids or secret: it hears when they are so already. */
+/**
+ * Like node_store(), for a command that sets the name, IDs or secret. Reports if nothing would
+ * change.
+ */
 int node_set(struct manager *manager, const struct store_node *node, const struct manager_reply *reply,
 	     struct fault *fault);
 
 /* options.c */
 int options_from_login(struct manager *manager, const struct manager_login_options *from,
 		       struct store_options *to, struct fault *fault);
-/** What @over says, else what @under says; credentials as one unit. @from: gets bits of the latter */
+/**
+ * Fills the options that @over does not set from @under. Credentials are copied as a whole.
+ * @from: receives a bit for each option taken from @under
+ */
 void options_merge(struct store_options *over, const struct store_options *under, uint32_t *from);
-/** As it counts for a login: what it says, else the configuration. */
+/**
+ * Returns the effective value of an option: from @options if set there, otherwise from the
+ * configuration.
+ */
 uint32_t options_value(const struct manager *manager, const struct store_options *options,
 		       enum login_option_number number);
-/** What @said says counts from now on, "no authentication" too; the rest stays. */
+/**
+ * Overwrites @options with the options set in @requested, including "no authentication". Others are
+ * kept.
+ */
 void options_change(struct store_options *options, const struct store_options *said);
-/** Values that the login itself has been given, and @said does not give: a bit for each. */
+/**
+ * Returns the mask of the options that are set on the login itself (not inherited) and absent from
+ * @requested.
+ */
 uint32_t options_unsaid(const struct store_options *options, const struct store_options *said);
-/** These are as portal, target and configuration have them, from now on. */
+/** Resets the options in the mask @numbers to what the portal, target or configuration provides. */
 void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
 		  const struct iscsi_address *address);
-/** Parts of credentials that a command leaves as they are. */
+/** The parts of the credentials that a command omits, and that therefore keep their values. */
 struct credentials_unsaid {
 	bool user;
 	bool target_user;
-	bool proof; /* whether the target proves itself, and with which secret */
+	bool proof; /* whether CHAP is mutual, and the target's secret */
 };
 struct credentials_unsaid options_credentials_unsaid(const struct manager_login_options *from);
-/** @said gets these parts from @had. */
+/** Copies the @omitted parts of the credentials from @current to @requested. */
 void options_amend(struct store_credentials *said, struct credentials_unsaid unsaid,
 		   const struct store_credentials *had);
-/** Of a portal or static target that is added again: @said, which was made of @from, gets the rest of @had. */
+/**
+ * Completes @requested, which was built from @from, with the options in @current that it omits.
+ * Used when a portal or static target is added again.
+ */
 void options_keep_unsaid(struct store_options *said, const struct manager_login_options *from,
 			 const struct store_options *had);
 bool options_same(const struct manager *manager, const struct store_options *a, const struct store_options *b);
-/** Would that change nothing? */
+/** Returns true if applying @requested to @options would change nothing. */
 bool options_have(const struct manager *manager, const struct store_options *options,
 		  const struct store_options *said);
-/** Which initiator a login with @options is to be: that of its own, or the node. */
+/**
+ * Returns the initiator name for a login with @options: its own if it has one, otherwise the
+ * node's.
+ */
 const char *options_initiator(const struct manager *manager, const struct store_options *options);
-/** Fill everything of @plan but name, address and ISID. -EACCES: CHAP is needed, none is there. */
+/**
+ * Fills @plan except for target name, address and ISID. Returns -EACCES if CHAP is required but no
+ * secret or algorithm is available.
+ */
 int options_plan(struct manager *manager, const struct store_options *options,
 		 const struct target *target, unsigned int auth_attempt, struct login_plan *plan,
 		 struct fault *fault);
-/** How a login authenticates, as the interface writes it. */
+/** Returns the authentication method as it is named in the API. */
 const char *options_auth_name(const struct store_options *options);
-/** By which name CHAP knows us: @initiator where none is said; "": without CHAP */
+/** Returns the CHAP user name, which defaults to @initiator, or "" without CHAP. */
 const char *options_user(const struct store_options *options, const char *initiator);
 
 /* session-options.c */
-/** What a stored login means to a session that is made now. */
+/**
+ * Computes the options of a new session from the stored options @from, with current inherited
+ * values.
+ */
 void options_for_session(const struct target *target, const struct iscsi_address *address,
 			 const struct store_options *from, struct store_options *to);
-/** While it is there. @dropped: as of options_drop(). Its record is the caller's. Returns 0 or -ENOMEM. */
+/**
+ * Applies @requested to an existing session. The caller updates the persistent record. Returns 0 or
+ * -ENOMEM.
+ * @dropped: mask of options to reset, see options_drop()
+ */
 int session_change_options(struct session *session, const struct store_options *said, uint32_t dropped);
-/** Portals or targets say other options than before. */
+/**
+ * Updates the inherited options of all sessions after the options of a portal or target have
+ * changed.
+ */
 void sessions_inherit(struct manager *manager);
 
-/* shared-options.c: most objects have the same options as their neighbours */
-/** The one copy of equal options, held until options_unshare(); NULL: -ENOMEM. */
+/* shared-options.c: deduplication, because most objects have identical options */
+/**
+ * Returns a reference-counted copy of @options, to be released with options_unshare(). NULL: out of
+ * memory.
+ */
 const struct store_options *options_share(struct manager *manager,
 					  const struct store_options *options);
 /** NULL is allowed. */
 void options_unshare(const struct store_options *options);
 
 /* portal.c */
-/** Of a discovery session; @number: of its portal. */
+/** Returns the ISID for a discovery session of the portal with this @number. */
 struct iscsi_isid portal_isid(const struct manager *manager, uint32_t number);
 int portals_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 /** NULL: out of memory. */
 struct portal *portal_new(struct manager *manager, const struct store_portal *stored, bool isns);
-/** -EEXIST: it is of the other kind. NULL is allowed. */
+/**
+ * Returns -EEXIST if @portal is not of the kind (iSNS or SendTargets) that @isns selects. NULL is
+ * allowed.
+ */
 int portal_check_kind(const struct portal *portal, bool isns, struct fault *fault);
 void portal_discover(struct portal *portal, struct command *command);
-/** Whether it is being asked or not. */
+/**
+ * Starts a discovery for @command. A running one is joined if other commands wait for it, otherwise
+ * restarted.
+ */
 void portal_ask_anew(struct portal *portal, struct command *command);
-/** Unless it is being asked then. */
+/** Schedules a discovery within @delay_ms. It is skipped if one is running at that time. */
 void portal_ask_within(struct portal *portal, uint32_t delay_ms);
-/** It was asked in vain, and will be again. */
+/** Records a failed discovery, fails the waiting commands and schedules a retry. */
 void portal_fail(struct portal *portal, const struct fault *fault);
-/** Of either kind: no address has both. */
+/** Finds a SendTargets portal or an iSNS server. An address cannot be both. */
 struct portal *portal_find(struct manager *manager, const struct iscsi_address *address);
-/** Whoever said that there should be it. As manager_portal_remove(). */
+/** Like manager_portal_remove(), but also removes a portal that a configuration file declares. */
 int portal_remove(const struct portal *portal, const struct manager_reply *reply, struct fault *fault);
 void portal_free(struct portal *portal);
-/** All that it told is taken over. */
+/** Called when a discovery result has been applied completely. */
 void portal_on_taken(struct portal *portal, const struct iscsi_discovery_summary *summary);
 
-/** What a login that asks for targets depends on. */
+/** The parameters of a discovery login. */
 struct portal_question {
 	const struct iscsi_address *address;
 	const struct store_options *options;
-	uint32_t number;           /* tells discoveries apart that run together */
-	unsigned int auth_attempt; /* after so many others, with other CHAP algorithms */
+	uint32_t number;           /* gives concurrent discoveries different ISIDs */
+	unsigned int auth_attempt; /* number of earlier attempts with other CHAP algorithms */
 };
-/** 0 or a negative errno; @plan is wiped by the caller in both cases. */
+/**
+ * Fills @plan for a discovery login. Returns 0 or a negative errno. The caller wipes @plan in both
+ * cases.
+ */
 int portal_plan(struct manager *manager, const struct portal_question *question,
 		struct login_plan *plan, struct fault *fault);
-/** Is there an offer of them after this attempt? */
+/** Returns true if more CHAP algorithms can be offered after @attempt. */
 bool portal_algorithms_left(const struct manager *manager, unsigned int attempt);
 
 /* ping.c */
@@ -147,33 +208,44 @@ void pings_free(struct manager *manager);
 void questions_free(struct manager *manager);
 
 /* portal-answer.c */
-/** Begin to take over what @portal told. Takes @found in every case. 0 or -ENOMEM. */
+/** Starts applying a discovery result. Consumes @found even on failure. Returns 0 or -ENOMEM. */
 int portal_answer_begin(struct portal *portal, struct iscsi_discovery *found);
-/** A piece of what portals told. False: nothing is left. */
+/** Applies one batch of the pending discovery results. Returns false if there was nothing to do. */
 bool portal_answers_take(struct manager *manager);
-/** @command comes late, and hears what others have heard of it. */
+/**
+ * Sends @command, which joined a running discovery, the targets that other commands have already
+ * received.
+ */
 void portal_answer_tell_again(const struct portal *portal, struct command *command);
-/** Not any more; what was taken already stays. */
+/** Stops applying the portal's result. The part that was already applied is kept. */
 void portal_answer_end(struct portal *portal);
 
 /* target.c */
-#define INSTANCE_PORTALS_MAX 64 /* our limit: of one target, from one mechanism */
+#define INSTANCE_PORTALS_MAX 64 /* our limit: per target and discovery mechanism */
 
 struct target *target_find(struct manager *manager, const char *name);
 struct target *target_get(struct manager *manager, const char *name);
-/** Its name as it must hear it. */
+/** Returns the target's name in its original case, as it must be sent in a login. */
 const char *target_spelling(const struct target *target);
-/** Does this instance know better how the target spells its name than what has told it before? */
+/**
+ * Returns true if @spelling, reported by @instance, should replace the known spelling of the
+ * target's name.
+ */
 bool target_instance_spells(const struct target_instance *instance, const char *spelling);
-/** It spells its name so; kept. */
+/** Sets and stores the spelling of the target's name. */
 void target_spell(struct target *target, const char *spelling);
-/** After all that makes targets. */
+/** Loads the stored spellings. Call it after everything that creates targets at startup. */
 void targets_load_spellings(struct manager *manager, const struct store_image *image);
-/** Does an instance say that there is such a target? A hidden one does not. */
+/**
+ * Returns true if discovery or a static entry provides the target. A hidden entry without addresses
+ * does not.
+ */
 bool target_is_reported(const struct target *target);
-/** Nothing is there of it but a hidden instance, or what is remembered of its CHAP. */
+/**
+ * Returns true if nothing is left of the target but a hidden instance or its stored CHAP algorithm.
+ */
 bool target_is_hidden(const struct target *target);
-/** Free it if no instance, no session and no stored login is left. */
+/** Frees @target if it has no instance, no session and no stored login. */
 void target_tidy(struct target *target);
 void target_free(struct target *target);
 struct target_instance *target_instance_get(struct target *target, struct portal *portal);
@@ -181,10 +253,15 @@ int target_instance_add_address(struct target_instance *instance,
 				const struct iscsi_address *told);
 void target_instance_free(struct target_instance *instance);
 int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-/** Options of a login to @address with nothing said by the caller: sources B and C. */
+/**
+ * Fills the unset @options of a login to @address from the discovery portal, then from the static
+ * entry.
+ */
 void target_options(const struct target *target, const struct iscsi_address *address,
 		    struct store_options *options);
-/** The address as discovery knows it (with its tag), or NULL. */
+/**
+ * Returns the matching address among the target's instances, with its portal group tag, or NULL.
+ */
 const struct iscsi_address *target_address(const struct target *target,
 					   const struct iscsi_address *address);
 
@@ -194,47 +271,64 @@ struct session_request {
 	const struct iscsi_address *address;
 	const struct store_options *options;
 	const char *initiator_name;
-	const char *from; /* the interface to leave by; NULL or "": any */
+	const char *from; /* outgoing interface; NULL or "": any */
 	uint16_t slot;
 	uint64_t login_id;
-	bool awaited; /* as of the session */
-	const struct iscsi_isid *isid; /* it has one already; NULL: by its slot */
+	bool awaited; /* see nexus.awaited */
+	const struct iscsi_isid *isid; /* ISID of an existing session; NULL: choose by slot */
 };
 int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault);
 void session_free(struct session *session);
-/** From its next login on. @from: "": any. 0 or -ENOMEM */
+/** Sets the outgoing interface ("": any), effective from the next login. Returns 0 or -ENOMEM. */
 int session_leave_by(struct session *session, const char *from);
-/** It is not logged in, and nothing that it sent is on its way: from now on it is another nexus. */
+/**
+ * Changes the initiator name, which makes the session a different I_T nexus. The session must be
+ * logged out and have no outstanding commands.
+ */
 int session_rename(struct session *session, const char *name, struct fault *fault);
-/** It has logged in, or was taken over, or will log in otherwise: maps look at how. */
+/**
+ * Updates nexus.auth, which maps check. Call it after a login, an adoption or a change of
+ * credentials.
+ */
 void session_note_auth(struct session *session);
-/** Unless that is under way: it is written, then the session connects or waits to try again. */
+/**
+ * Writes the ISID and, if needed, the open-nexus record, unless a write is already pending. A
+ * connecting session then continues its login, or retries later if the write failed.
+ */
 int session_store_isid(struct session *session, struct fault *fault);
-/** NULL: no iSCSI session. */
+/** Returns NULL if @nexus is not an iSCSI session. */
 struct session *nexus_session(struct nexus *nexus);
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
-/** To the commands that waited for its login. */
+/** Reports the result to the commands that wait for the session's login, and releases them. */
 void session_answer(struct session *session, const char *detail, const struct fault *fault);
-/** Nothing of it is wanted any more: ends at once or after its logout. */
+/** Removes the session: immediately if it is down, otherwise after its logout. */
 void session_end(struct session *session);
-/** The same, but first it finds out whether the writes that it lost are over. */
+/** Like session_remove(), but a session that is down first completes its write drain. */
 void session_retire(struct session *session);
-/** It only finds that out, and could be wanted again. */
+/**
+ * Returns true if the session only remains for its write drain, so that its removal can be
+ * cancelled.
+ */
 bool session_can_return(const struct session *session);
 void session_return(struct session *session);
-/** All its units are known: whoever logged in hears it. */
+/** Called when all LUNs of the session have been scanned. Completes the waiting login commands. */
 void session_on_settled(struct session *session);
 
 /* login-wants.c */
-/** Has a session this slot, or one that is made as soon as its record is on disk? */
+/**
+ * Returns true if @slot is used by a session, or by one that is created once its record is stored.
+ */
 bool session_has_slot(struct manager *manager, const struct target *target, uint16_t slot);
-/** The slot of a stored login that leaves by @from (NULL: any) if there is one; else the lowest that nobody has. */
+/**
+ * Returns the unused slot of a stored login to @address through @from (NULL: any interface), or
+ * else the lowest free slot.
+ */
 uint16_t session_free_slot(struct manager *manager, const struct target *target,
 			   const struct iscsi_address *address, const char *from);
 
 /* session-retry.c */
-/** Wait, then log in again; @retry: what the last attempt's end means. */
+/** Schedules the next login after a backoff delay. @retry classifies the last failure. */
 void session_wait(struct session *session, enum iscsi_login_retry retry);
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
@@ -246,49 +340,69 @@ void session_pace(const struct session *session, struct pace *out);
 void login_failure_count(struct manager *manager, const struct fault *fault);
 
 /* session-login.c */
-/** The login failed without having begun, or as @fault says. May free the session. */
+/** Handles a login that failed or could not be started. May free the session. */
 void session_on_failure(struct session *session, const struct fault *fault,
 			enum iscsi_login_retry retry);
-/** Log in as soon as the ISID is stored and the admission lets us. */
+/** Logs in as soon as the ISID is stored and login throttling allows it. */
 void session_connect(struct session *session, bool urgent);
 void session_cancel_login(struct session *session);
 void session_on_admitted(struct admission_request *request);
-/** Nothing is left to ask through other portals: it may log in again, or end. May free the session. */
+/**
+ * Resumes the reconnect or the removal after a drain attempt on a temporary connection. May free
+ * the session.
+ */
 void session_on_proof(struct session *session);
-/** Out of the way of a logout that was asked for, or that the target asked for. */
+/** Moves I/O to other paths and logs out, at the request of a command or of the target. */
 void session_log_out(struct session *session, uint32_t drain_ms);
 struct plane_session_timers session_timers(const struct session *session);
-/** They have changed, or may have. */
+/** Applies the current timers and scan mode of the session, which may have changed. */
 void session_retime(struct session *session);
-/** For an attachment: with a new nexus number. @names: what @out points at. */
+/**
+ * Fills @out for attaching the session to the data plane, with a new nexus number.
+ * @names: storage that @out points to
+ */
 void session_fill_config(struct session *session, struct plane_session_names *names,
 			 struct plane_session_config *out);
-/** Does the plane keep the session between its connections? Then logins go through it. */
+/**
+ * Returns true if the data plane keeps the session between connections. Logins then go through the
+ * data plane.
+ */
 bool session_kept_by_plane(const struct session *session);
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
-/* silence.c: targets that answer nothing while their disk is slow */
-/** The session was lost by silence. */
+/* silence.c: adaptive path-timeout for targets that stop responding while their disk is slow */
+/** Called when the session has failed because path-timeout expired. */
 void silence_on_loss(struct session *session);
-/** Writes of the map that it lost are over, and sent again. @map: NULL is allowed */
+/**
+ * Called when the session's unacknowledged writes to @map have drained and are resent. @map may be
+ * NULL.
+ */
 void silence_on_proof(const struct session *session, struct map *map);
-/** How long this session may be silent. @timers: as configured */
+/** Returns the effective path-timeout of the session. @timers holds the configured values. */
 uint32_t silence_ms(const struct session *session, const struct plane_session_timers *timers);
 
 /* proof.c */
-/** The session lost this nexus: writes that were lost with it are held until all is proven. */
+/** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
 void proof_begin(struct session *session, uint32_t nexus);
-/** The session is in again. In the same portal group its paths tell, once they were probed; else only time does. */
+/**
+ * Called when the session has logged in again. In the same portal group, each path sends a barrier
+ * after its probe. In another group, the drain can only time out.
+ */
 void proof_on_login(struct session *session);
-/** @slow: as in struct login_result. */
+/** Records a failed login. @slow is as in struct login_result. */
 void proof_on_login_failure(struct session *session, bool slow);
-/** The path was probed on the present nexus. */
+/**
+ * Called when @path has been probed on the current nexus. Starts a barrier if its LUN needs one.
+ */
 void proof_on_path(struct path *path);
-/** It lost writes, and a login in its place can find out what became of them. */
+/** Returns true if the session has a drain that a login with its ISID can confirm. */
 bool proof_can_ask(const struct session *session);
-/** The plane cannot hold them any longer. */
+/** Emits a warning that the data plane cannot hold the unacknowledged writes any longer. */
 void proof_on_unheld(const struct session *session, const struct fault *fault);
-/** The session ends, and nobody is asked any more. */
+/**
+ * Detaches the drain from a session that is being removed. It sends no more barriers and runs until
+ * it times out.
+ */
 void proof_leave(struct session *session);
 void proofs_free(struct manager *manager);
 
@@ -297,114 +411,181 @@ void proofs_free(struct manager *manager);
 void drain_on_adoption(struct session *session);
 
 /* proof-recall.c */
-/** May writes of it land after this daemon's end? Then its nexus is on disk before it logs in. */
+/**
+ * Returns true if the session's writes can be executed after this daemon has exited. Such a session
+ * needs an open-nexus record in the state database before it logs in.
+ */
 bool session_leaves_writes(const struct session *session);
-/** The key of that row, without an ISID. */
+/** Fills in the key of the session's open-nexus record. The ISID is left zero. */
 void session_name_nexus(const struct session *session, struct store_isid *out);
-/** That row as it is to be now; the caller stores it. */
+/** Fills in the current content of the session's open-nexus record. The caller stores it. */
 void session_open_nexus(struct session *session, struct store_open_nexus *out);
-/** Its writes may be in other portal groups than that row says. */
+/**
+ * Rewrites the open-nexus record if the portal group that may have the session's writes has
+ * changed.
+ */
 void session_note_group(struct session *session);
-/** It ends, and has no writes on their way. */
+/**
+ * Deletes the open-nexus record of a session that has no outstanding writes, unless a drain still
+ * needs it.
+ */
 void session_close_nexus(struct session *session);
-/** The daemon ends: the same for all sessions. The plane takes nothing more but close(). */
+/**
+ * At daemon exit, halts the data plane and deletes the records of all sessions without
+ * unacknowledged writes. Afterwards the data plane accepts only close().
+ */
 void proofs_close_nexuses(struct manager *manager);
-/** What an earlier daemon left open. */
+/** Creates a drain for each open-nexus record that a previous daemon left. */
 void proofs_recall(struct manager *manager, const struct store_image *image);
-/** May a map be shut for these? Then its clients are not known. */
+/**
+ * Returns true if crash recovery may be keeping a map unpublished. The users of such a map are
+ * unknown.
+ */
 bool proofs_hold_maps(const struct manager *manager);
-/** The session is new: one of these may be its own. */
+/** Attaches a new session to the crash recovery drain of its nexus, if there is one. */
 void proof_claim(struct session *session);
-/** All its units are known. */
+/**
+ * Called when all LUNs of the session have been scanned. Completes the LUN list of its crash
+ * recovery drain.
+ */
 void proof_on_settled(struct session *session);
 /**
- * The next map that was touched gets its table, unless it must not open yet: then it is touched when it
- * may. False: there is none.
+ * Updates the table of the next map marked by map_touch(). A map that must wait for crash recovery
+ * is not published, and is marked again later. Returns false if no map is marked.
  */
 bool proofs_reconcile_next(struct manager *manager);
 
 /* proof-elsewhere.c */
 /**
- * Ask through other portals of the group. False: there is nothing to ask, or nobody. Else
- * session_on_proof() follows; until then the session does not log in, being the same nexus, unless
- * a unit takes longer than reinstate-timeout.
+ * Starts the drain through other portals of the same group, or through other interfaces.
+ *
+ * Returns false if there is nothing to drain or no route. Otherwise session_on_drain_attempt() is
+ * called later. Until then the session does not log in, because it is the same I_T nexus, unless a
+ * barrier takes longer than reinstate-timeout.
  */
 bool proof_elsewhere(struct session *session);
-/** The same on a connection that was logged in for it; @fd is taken. */
+/**
+ * Runs the drain on a connection to the session's own portal that was logged in for this purpose.
+ * Consumes @fd.
+ */
 void proof_here(struct session *session, int fd, const struct iscsi_negotiated *negotiated);
 
 /* persistent.c */
-/** NULL: none. */
+/** Returns the stored login with this @slot, or NULL. */
 struct login_record *login_record_at(const struct target *target, uint16_t slot);
-/** One that is on disk, in the place of the one with its id. Returns 0 or -ENOMEM. */
+/** Adds a record that is already stored, replacing one with the same ID. Returns 0 or -ENOMEM. */
 int login_record_add(struct manager *manager, const struct login_record *from);
 void login_record_free(struct login_record *record);
-/** On disk, too. Its session has ended. */
+/** Frees @record and deletes it from the state database. Its session must already be removed. */
 void login_record_forget(struct manager *manager, struct login_record *record);
-/** A host is there: from now on the session is missed when it is away, after a restart, too. */
+/**
+ * Records that a host responded at the session's portal. From now on, even after a restart, the
+ * session is reported as missing while it is down.
+ */
 void login_answered(struct session *session);
-/** All records first: they are what keeps slots and targets. */
+/**
+ * Loads all records. Do this before creating sessions, because records reserve slots and keep
+ * targets alive.
+ */
 int logins_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-/** The session is in, or has other options: the next daemon of this boot logs in again. */
+/**
+ * Stores a non-persistent login until the host reboots, so that a restarted daemon logs in again.
+ * Called after a login or a change of options.
+ */
 void login_keep_for_boot(struct session *session);
-/** Not any more. */
+/** Deletes the record written by login_keep_for_boot(). */
 void login_drop_for_boot(struct session *session);
-/** Records that an earlier daemon had for its session are the new one's. */
+/**
+ * Gives a new session the boot-scoped record and previous credentials that an earlier daemon stored
+ * for its slot.
+ */
 void login_claim_records(struct session *session);
-/** A row that lasts as long as the session's own. @former: beside that */
+/**
+ * Writes a login record with the same lifetime (persistent or boot-scoped) as the session's own.
+ * @former: this is an additional record that holds previous credentials
+ */
 void login_put_row(const struct session *session, uint64_t id, const struct store_options *options,
 		   bool former);
 void login_remove_row(struct manager *manager, uint64_t id);
-/** Its record, if it has one, is written as the session is now. */
+/** Rewrites the session's record, if it has one, from the session's current state. */
 void login_store(const struct session *session);
-/** Log in as they say, where no session was adopted for them. */
+/** Creates and connects a session for each stored login that has no adopted session. */
 int logins_start(struct manager *manager, const struct store_image *image, struct fault *fault);
 
 /* former.c */
-/** The session has other credentials now than @options. */
+/** Saves the credentials in @options as a fallback, after the session was given new ones. */
 void former_remember(struct session *session, const struct store_options *options);
-/** Its login is kept otherwise from now on. */
+/**
+ * Rewrites the record of the previous credentials, for example after the login's persistence has
+ * changed.
+ */
 void former_store(struct session *session);
 void former_forget(struct session *session);
-/** Targets are to prove @next from now on, where logins have nothing of their own; length 0: nothing. */
+/** Called before the default target secret for mutual CHAP changes to @next (length 0: none). */
 void former_on_target_secret(struct manager *manager, const struct secret_sealed *next);
-/** The session is made: the same with a file that was changed while no daemon ran. */
+/**
+ * For a new session, saves the old default target secret if its file changed while the daemon was
+ * not running.
+ */
 void former_recall(struct session *session);
-/** The node's name when it was let in last. */
+/** Returns the initiator name that the target last accepted. */
 const char *former_name(const struct session *session);
-/** Before a login: the node may have another name by now. */
+/**
+ * Before a login, switches the session to the initiator name to try, because the node may have been
+ * renamed.
+ */
 int former_take_name(struct session *session, struct fault *fault);
-/** It was refused, or failed as @fault says: is there something else to try at once? */
+/**
+ * After a failed login, selects the next mix of new and previous settings. Returns true to retry
+ * immediately.
+ */
 bool former_try(struct session *session, enum iscsi_login_retry retry, const struct fault *fault);
-/** It was let in. */
+/**
+ * Called after a successful login. Discards the previous credentials if the new ones were accepted.
+ */
 void former_on_login(struct session *session);
 /**
- * All units that it is shown are known. False: it logs out, to come back by the node's name of before: many
- * arrays let everybody in, and show their units only to names on a list.
+ * Called when all LUNs of the session have been scanned. Returns false if the session logs out to
+ * retry with the previous initiator name, because the new one sees no LUNs. Many arrays accept any
+ * login but present LUNs only to the names in an access list.
  */
 bool former_on_settled(struct session *session);
-/** How the login that runs or comes next authenticates; */
+/** Returns the authentication method of the current or next login. */
 enum store_auth former_auth(const struct session *session);
-/** and all that it is to use. */
+/**
+ * Copies the options for the current or next login to @options, with the previous credentials if
+ * selected.
+ */
 void former_apply(const struct session *session, struct store_options *options);
 
 /* wishes.c */
-/** The daemon starts: what files say is added. What they say no more ends by a reload only. */
+/**
+ * At startup, adds the portals and logins that configuration files declare. Only a reload removes
+ * undeclared ones.
+ */
 void wishes_start(struct manager *manager);
-/** Targets are known that were not: some may be to be logged in to. */
+/** Starts the declared logins that are missing, for example after new targets were discovered. */
 void wishes_log_in(struct manager *manager, struct command *whole);
 void wishes_free_steps(struct manager *manager);
-/** May a command change @what? -EPERM: @file says it; "" is none. */
+/**
+ * Checks whether a command may change @what. Returns -EPERM if it is declared in @file ("": in no
+ * file).
+ */
 int wish_may_change(const char *file, const char *what, struct fault *fault);
 
 /* node-corosync.c */
-/** Ask corosync for the ids, at once and for ever; its answers become the stored ones. */
+/**
+ * Queries corosync for the cluster and node IDs, now and then periodically, and stores the results.
+ */
 int corosync_watch_new(struct manager *manager, struct corosync_watch **out, struct fault *fault);
 /** NULL is allowed. */
 void corosync_watch_free(struct corosync_watch *watch);
 
 /* node-ids.c */
-/** Reads a small file of the kernel (set-up). */
+/** Reads the kernel's boot_id and computes the IDs. Blocks, so call it only during startup. */
 void node_ids_load(struct manager *manager);
-/** The configuration, or what is stored, has changed. */
+/**
+ * Recomputes the IDs and the reservation key after the configuration or the stored values have
+ * changed.
+ */
 void node_ids_read(struct manager *manager);

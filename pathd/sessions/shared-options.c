@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Options with their sealed secrets are 1 KiB; a thousand sessions mostly have the same ones. */
+/*
+ * Deduplicates login options. With their sealed secrets they take 1 KiB, and a thousand sessions
+ * usually have the same ones.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +35,7 @@ const struct store_options *options_share(struct manager *manager,
 		return NULL;
 	shared->manager = manager;
 	shared->holders = 1;
-	/* Byte by byte, padding included: that is what is compared. */
+	/* Copy the padding too, because the hash and memcmp() include it. */
 	memcpy(&shared->options, options, sizeof(*options));
 	hash_put(&manager->shared_options, &shared->node, key);
 	return &shared->options;

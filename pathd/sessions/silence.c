@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Some targets send nothing on a connection, not even a NOP-In, while a slow disk executes a write, flush
- * or read from it. If that takes longer than path-timeout, the command would be interrupted and retried
- * indefinitely. So if the silence follows the retried commands of a map, its timeout is doubled.
+ * Adaptive path-timeout. Some targets send nothing on a connection, not even a NOP-In, while a slow
+ * disk executes a write, flush or read from it. If that takes longer than path-timeout, the command
+ * would be interrupted and retried indefinitely. So if the retried commands of a map cause another
+ * timeout, the map's timeout is doubled.
  */
 #include "proof.h"
 
 #include "base/array.h"
 #include "manager/timer.h"
 
-#define CALM_LOOK_MS 5000 /* our limit: while some map's paths may be silent for longer */
+#define CALM_LOOK_MS 5000 /* our choice: check interval while a map has an extended timeout */
 
-/* One of its maps has other times now: that with the longest counts. */
+/* Updates the session's path-timeout, which is the longest timeout among its maps. */
 static void follow_maps(struct session *session)
 {
 	if (session->nexus.number != 0 &&
@@ -99,7 +100,10 @@ void silence_on_loss(struct session *session)
 	/* Without unacknowledged writes the slow LUN is not known, and one event is enough. */
 	if (!reported)
 		tell(first, timeout_ms);
-	/* Once each: a session may have thousands of maps, and looks at all of them. */
+	/*
+	 * Update each session once, not once per map: an update scans all of its maps, possibly
+	 * thousands.
+	 */
 	follow_all(session->nexus.manager);
 	calm_down_later(session->nexus.manager);
 }
@@ -115,7 +119,7 @@ uint32_t silence_ms(const struct session *session, const struct plane_session_ti
 	uint32_t most_ms = timers->path_timeout_ms;
 	const struct path *path;
 
-	/* What takes longer than command-timeout is aborted. */
+	/* command-timeout is the upper limit, because a command that takes longer is aborted. */
 	list_for_each(path, &session->nexus.paths, node)
 		if (path->map)
 			most_ms = MAX_OF(most_ms, map_silence_ms(&path->map->silence,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Static targets: added and removed by command, stored first. */
+/* Commands that add and remove static targets. A change is stored before it takes effect. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -112,7 +112,7 @@ static int keep(struct target_change *change, struct fault *fault)
 		memcpy(portal->target_name, change->stored.name, sizeof(portal->target_name));
 		portal->address = change->addresses[i];
 	}
-	/* The store may have another spelling, of one that was removed. */
+	/* The database may still have another spelling, from a target that was removed. */
 	if (!target_find(change->manager, change->stored.name)) {
 		struct store_spelling *spelling = &puts[count].spelling;
 
@@ -141,7 +141,9 @@ static void amend(struct target_change *change, const struct manager_login_optio
 	if (!instance || !instance->options)
 		return;
 	options_keep_unsaid(&change->stored.options, given, instance->options);
-	/* Else the entry of before would be back at the next start. */
+	/*
+	 * A stored target stays stored. Otherwise its old entry would reappear at the next start.
+	 */
 	change->transient = change->transient && instance->transient;
 }
 
@@ -216,7 +218,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	free(change);
 }
 
-/* Nobody has added it by hand, or not since it was removed. */
+/* Replies to the removal of a target that has no static entry. */
 static int answer_removal(struct manager *manager, const char *name, const struct manager_reply *reply,
 			  struct fault *fault)
 {

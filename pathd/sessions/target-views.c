@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What people and programs see of portals, targets and stored logins. */
+/* JSON descriptions and status views of portals, targets and stored logins. */
 #include <json-c/json.h>
 #include <string.h>
 #include <strings.h>
@@ -9,7 +9,7 @@
 #include "manager/describe.h"
 #include "sessions.h"
 
-#define TARGET_PORTALS_MAX 256 /* shown of one target */
+#define TARGET_PORTALS_MAX 256 /* maximum shown per target */
 
 /* ---- portals ---- */
 
@@ -88,7 +88,7 @@ static bool is_listed(struct json_object *portals, const char *text)
 	return false;
 }
 
-/* Each portal once, as the best mechanism tells of it. */
+/* Lists each portal once, as reported by the mechanism with the highest precedence. */
 static void add_address(struct json_object *portals, const struct target_instance *instance,
 			const struct iscsi_address *address)
 {
@@ -125,7 +125,7 @@ static void put_ways(struct json_object *out, const struct target *target)
 	put(out, "mechanisms", mechanisms);
 }
 
-/* What a login would use where nobody says anything. */
+/* Finds the options that a login would inherit if the command specified none. */
 static void find_options(const struct target *target, struct store_options *options)
 {
 	const struct target_instance *first;
@@ -153,7 +153,7 @@ static struct json_object *describe_target(const struct target *target)
 	return out;
 }
 
-/* It is gone, but for the CHAP algorithm that it has proven. */
+/* Returns true if only the stored CHAP algorithm is left of the target. */
 static bool is_only_remembered(const struct target *target)
 {
 	return target_is_hidden(target) && list_empty(&target->instances);
@@ -164,7 +164,7 @@ struct json_object *manager_describe_targets(struct manager *manager, const char
 	struct json_object *targets = json_object_new_array();
 	const struct target *target;
 
-	/* Node names are folded to lower case; people may type them otherwise. */
+	/* Target names are normalized to lower case, but the user may type upper case. */
 	list_for_each(target, &manager->targets, node)
 		if ((!name || strcasecmp(name, target->name) == 0) && !is_only_remembered(target))
 			json_object_array_add(targets, describe_target(target));
@@ -173,7 +173,7 @@ struct json_object *manager_describe_targets(struct manager *manager, const char
 
 /* ---- stored logins ---- */
 
-/* Only what was given has a value: all else is as configured. */
+/* Only explicitly set options get a value. The others follow the configuration. */
 static void put_values(struct json_object *out, const struct login_values *values)
 {
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Targets: one instance for each mechanism that reported it, SendTargets before iSNS before static. */
+/*
+ * Targets. A target has one instance for each discovery mechanism that reported it, in order of
+ * precedence: SendTargets, iSNS, static.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +48,7 @@ const char *target_spelling(const struct target *target)
 	return target->spelling ? target->spelling : target->name;
 }
 
-/* The order of instances; those of one rank go by age. */
+/* The precedence of instances. Within a rank, older instances come first. */
 enum rank { RANK_SENDTARGETS, RANK_ISNS, RANK_STATIC };
 
 static enum rank rank_of(const struct portal *portal)
@@ -53,7 +56,10 @@ static enum rank rank_of(const struct portal *portal)
 	return !portal ? RANK_STATIC : portal->isns ? RANK_ISNS : RANK_SENDTARGETS;
 }
 
-/* What the target itself says is best. An iSNS server may have folded the name, which then tells nothing. */
+/*
+ * The target's own SendTargets response is the best source. An iSNS server may have converted the
+ * name to lower case, so a lower-case name from it proves nothing.
+ */
 bool target_instance_spells(const struct target_instance *instance, const char *spelling)
 {
 	const struct target *target = instance->target;
@@ -165,7 +171,8 @@ struct target_instance *target_instance_get(struct target *target, struct portal
 	instance->target = target;
 	instance->portal = portal;
 	name_mechanism(instance);
-	list_append(before, &instance->node); /* the first of a later rank, or the head */
+	/* before the first lower-ranked instance, or at the end */
+	list_append(before, &instance->node);
 	list_init(&instance->of_portal);
 	if (portal) {
 		list_append(&portal->instances, &instance->of_portal);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Asks a unit, on the session that was lost and is back, whether older writes are over. */
+/* Sends the barrier of a write drain (see proof.h) to one LUN, on the reinstated session itself. */
 #include "proof.h"
 
 #include "base/cleanup.h"
 #include "pathd/log.h"
 #include "maps/task.h"
 
-#define PATIENCE_MS 600000 /* the most that a plane takes: the proof has its own limit */
+#define PATIENCE_MS 600000 /* the data plane's maximum; the drain has its own time limit */
 
 static struct proof_unit *unit_of(const struct task *task)
 {
@@ -18,7 +18,10 @@ static struct proof_unit *unit_of(const struct task *task)
 	return NULL;
 }
 
-/* What a unit attention said on the way is news for the path, too, which may end by it. */
+/*
+ * Forwards a unit attention that the barrier received to the path, which may be removed as a
+ * result.
+ */
 static void tell_path(const struct plane_result *result, struct manager *manager, uint32_t path_id,
 		      uint32_t number)
 {

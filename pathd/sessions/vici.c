@@ -80,7 +80,10 @@ void vici_put_list(struct vici_packet *packet, const char *name, const char *ite
 	append_byte(packet, LIST_END);
 }
 
-/* That is all that we want to know of an answer, so nothing is decoded. */
+/*
+ * Searches for the encoded success=yes pair. Nothing else in a response is needed, so it is not
+ * parsed.
+ */
 bool vici_is_success(const uint8_t *bytes, size_t size)
 {
 	static const char success[] = "\3\7success\0\3yes";

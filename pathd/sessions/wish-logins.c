@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Logins that files say there should be, and those that they say no more. */
+/*
+ * Creates the logins that configuration files declare, and removes those that are no longer
+ * declared.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +45,10 @@ static const struct session *session_of(const struct login_record *record)
 	return NULL;
 }
 
-/* Its record stays when a session is logged out, and a reload would make it again. */
+/*
+ * Returns true for a declared login whose session was logged out. Its record remains, and a reload
+ * would log in again.
+ */
 static bool is_logged_out(const struct login_record *record)
 {
 	return record->file[0] && record->awaited && !session_of(record) &&
@@ -87,7 +93,11 @@ void manager_visit_unmet_logins(struct manager *manager,
 	}
 }
 
-/* @login_id: of a record that is to end, for which others may end beside it; 0: none may */
+/*
+ * Returns true if a conflicting step for this target and portal is pending.
+ * @login_id: record to log out, in which case logouts of other records do not conflict; 0: every
+ *   step conflicts
+ */
 static bool is_under_way(const struct manager *manager, const char *target_name, const char *portal,
 			 uint64_t login_id)
 {
@@ -100,9 +110,12 @@ static bool is_under_way(const struct manager *manager, const char *target_name,
 	return false;
 }
 
-/* ---- to be made ---- */
+/* ---- declared logins ---- */
 
-/* @from: only those that leave by this interface; NULL: all */
+/*
+ * Counts the sessions that match the declaration. @from restricts the count to one interface; NULL
+ * counts all.
+ */
 static size_t count_logins(struct manager *manager, const struct target *target,
 			   const struct iscsi_address *address, const struct wish *wish, const char *from)
 {
@@ -142,7 +155,7 @@ static void log_in(struct manager *manager, const struct wish *wish, const struc
 	wish_step_begun(step, code, &fault);
 }
 
-/* A portal that the file names need not be found by a discovery. */
+/* Adds the portals that the file lists as static addresses, so that they need no discovery. */
 static void know_portals(struct target *target, const struct wish_login *login)
 {
 	struct target_instance *instance;
@@ -158,7 +171,7 @@ static void know_portals(struct target *target, const struct wish_login *login)
 	}
 }
 
-/* Targets tell all their addresses: some are not for this host. */
+/* Targets report all their addresses, including some that this host cannot use. */
 static bool is_for_us(const struct target *target, const struct wish_login *login,
 		      const struct iscsi_address *address)
 {
@@ -197,7 +210,10 @@ static bool has_logins(struct manager *manager, const struct target *target,
 	return true;
 }
 
-/* Who has told of it before knows better than a file how the target spells its name. */
+/*
+ * The spelling in the file is used only for a new target, because an earlier source is more
+ * reliable.
+ */
 static struct target *wished_target(struct manager *manager, const struct wish *wish)
 {
 	struct target *target = target_find(manager, wish->name);
@@ -241,9 +257,9 @@ void wishes_log_in(struct manager *manager, struct command *whole)
 			log_in_everywhere(manager, &wishes->all[i], whole);
 }
 
-/* ---- what no file says any more ---- */
+/* ---- logins that are no longer declared ---- */
 
-/* How many that are like it come before it? */
+/* Returns how many declared records with the same portal and interface precede @record. */
 static size_t number_in_way(const struct login_record *record)
 {
 	const struct login_record *other;
@@ -270,10 +286,14 @@ static bool is_wished(const struct manager *manager, const struct login_record *
 	    number_in_way(record) >= wished_sessions(wish))
 		return false;
 	ways = wish_ways(&wish->login, from);
-	return !*record->from || login_ways_has(&ways, record->from); /* what is not bound will be */
+	/* an unbound login is bound later */
+	return !*record->from || login_ways_has(&ways, record->from);
 }
 
-/* Those that know_portals() has made: one that was added by hand has options. */
+/*
+ * Removes the addresses that add_declared_portals() added. An instance added by command has options
+ * and is kept.
+ */
 static void forget_portals(struct target *target)
 {
 	struct target_instance *instance;
@@ -286,7 +306,10 @@ static void forget_portals(struct target *target)
 			instance->address_count = 0;
 }
 
-/* Files may have been read again meanwhile, and other logins through its portal have waited. */
+/*
+ * Runs after the logout. The files may have been reloaded meanwhile, so check the record again.
+ * Then start the logins to the same portal that had to wait.
+ */
 static void forget_login(struct wish_step *step)
 {
 	struct login_record *record;
@@ -302,7 +325,10 @@ static void forget_login(struct wish_step *step)
 	wishes_log_in(step->manager, step->whole);
 }
 
-/* Only its own session: commands may have made others at the same portal. */
+/*
+ * Logs out only the record's own session, because commands may have created others at the same
+ * portal.
+ */
 static void log_out(struct manager *manager, const struct login_record *record, struct command *whole)
 {
 	const struct session *session = session_of(record);
@@ -329,7 +355,7 @@ static void log_out(struct manager *manager, const struct login_record *record, 
 	wish_step_begun(step, manager_logout(manager, &which, false, &reply, &fault), &fault);
 }
 
-/* While it is not known which maps were there before the daemon, nobody knows who uses them. */
+/* The users of maps are unknown until adoption and crash recovery have finished. */
 static bool knows_users(const struct manager *manager)
 {
 	return !manager->adoption.running && !proofs_hold_maps(manager);

@@ -40,7 +40,7 @@ void wishes_free_steps(struct manager *manager)
 void wishes_go_on(struct manager *manager, struct command *whole, bool of_map)
 {
 	const struct wish_step *step;
-	struct wish_step *maps; /* under way until all of them have begun */
+	struct wish_step *maps; /* placeholder step, pending until all map steps have started */
 	bool last = whole && !of_map && !manager->closing;
 
 	list_for_each(step, &manager->wish_steps, node)
@@ -63,7 +63,7 @@ void wish_step_done(void *owner, const struct fault *fault)
 	const bool of_map = step->of_map;
 
 	command_part(whole, step->object, fault ? NULL : step->detail, fault);
-	list_remove(&step->node); /* it is not under way any more */
+	list_remove(&step->node); /* ->then must not see this step as pending */
 	if (step->then && (step->always || !fault))
 		step->then(step);
 	wish_step_free(step);
@@ -138,7 +138,10 @@ bool wish_options_kept(struct manager *manager, const struct store_options *opti
 	if (wish_options_read(manager, wish, &wished, NULL) < 0 ||
 	    options_from_login(manager, &wished.options, &said, NULL) < 0)
 		return false;
-	/* A secret for all targets may have come or gone since: logins that are there go on as they are. */
+	/*
+	 * The default target secret may have been set or removed since the login. That does not
+	 * change existing logins.
+	 */
 	if (!is_mutual(&wish->login) && !wish->login.one_way &&
 	    options->credentials.auth != STORE_AUTH_NONE)
 		said.credentials.auth = options->credentials.auth;

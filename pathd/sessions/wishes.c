@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Portals and logins that configuration files say there should be. They are kept like those of commands,
- * with the name of their file: so they are there at the next start before any file was read, and end when
- * no file says them any more. What commands made stays. All that is done here a command could do, too.
+ * Reconciles portals, logins and map settings with the configuration files.
+ *
+ * Declared portals and logins are stored like those added by command, together with the name of
+ * their file. They therefore exist at the next start before any file has been read, and are removed
+ * when no file declares them any more. Objects added by command are not removed. Every change made
+ * here could also be made by a command.
  */
 #include <errno.h>
 #include <string.h>
@@ -23,7 +26,10 @@ static void log_in_to_found(struct wish_step *step)
 	wishes_log_in(step->manager, step->whole);
 }
 
-/* For this reload: another one may have other options for it. */
+/*
+ * Returns true if this reload is already adding @portal. Steps of other reloads are ignored,
+ * because they may have different options.
+ */
 static bool is_asked(const struct manager *manager, const struct command *whole, const char *portal)
 {
 	const struct wish_step *step;
@@ -47,7 +53,7 @@ static void add_portal(struct manager *manager, const struct wish *wish, struct 
 		return;
 	name_portal(step, wish->kind == WISH_ISNS, wish->name);
 	step->then = log_in_to_found;
-	step->always = true; /* one that does not answer keeps nobody from the others */
+	step->always = true; /* an unresponsive portal must not block logins through others */
 	reply = wish_step_reply(step);
 	code = wish_options_read(manager, wish, &wished, &fault);
 	if (code == 0 && wish->kind == WISH_ISNS)
@@ -57,7 +63,7 @@ static void add_portal(struct manager *manager, const struct wish *wish, struct 
 	wish_step_begun(step, code, &fault);
 }
 
-/* Returns whether there was any. */
+/* Adds or updates the declared portals. Returns true if any of them needed that. */
 static bool add_portals(struct manager *manager, struct command *whole)
 {
 	const struct wishes *wishes = manager->setup.config->wishes;
@@ -105,7 +111,7 @@ static void remove_unwished_portals(struct manager *manager, struct command *who
 		if (!step)
 			return;
 		name_portal(step, portal->isns != NULL, portal->name);
-		step->then = add_portals_again; /* files may have been read again meanwhile */
+		step->then = add_portals_again; /* the files may have been reloaded meanwhile */
 		reply = wish_step_reply(step);
 		wish_step_begun(step, portal_remove(portal, &reply, &fault), &fault);
 	}
@@ -125,14 +131,14 @@ static struct wish_step *map_step(struct manager *manager, const char *name, str
 	return step;
 }
 
-/* Its file gives it another name than it has. */
+/* Returns true if the configuration specifies a different name than the map has. */
 static bool is_misnamed(const struct map_record *record)
 {
 	return record->map && record->wish && !map_record_excluded(record) && record->wish->map.name[0] &&
 	       strcmp(record->wish->map.name, record->stored.name) != 0;
 }
 
-/* Has another map that name still, which is to get another one, too? */
+/* Returns true if the new name still belongs to another map that is also to be renamed. */
 static bool waits_for_name(const struct manager *manager, const struct map_record *record)
 {
 	const struct map_record *other;
@@ -165,7 +171,10 @@ static void rename_map(struct manager *manager, const struct map_record *record,
 	wish_step_begun(step, map_rename(record->map, name, &reply, &fault), &fault);
 }
 
-/* Those whose new name is free, or is not given up; where all wait in a circle one gives way for a moment. */
+/*
+ * Renames the maps that need not wait for another rename. If the remaining maps wait for each other
+ * in a cycle, one of them gets a temporary name.
+ */
 static void rename_maps(struct manager *manager, struct command *whole)
 {
 	const struct map_record *waits = NULL;
@@ -200,7 +209,10 @@ static void exclude_map(struct manager *manager, const struct map_record *record
 			   &fault);
 }
 
-/* How a map is counts at once; here it is told, and what takes time is done. */
+/*
+ * Map settings are already in effect. This reports the changes and starts the slow operations:
+ * removal and renaming.
+ */
 void wishes_follow_maps(struct manager *manager, struct command *whole)
 {
 	struct map_record *record;
@@ -220,14 +232,14 @@ void wishes_follow_maps(struct manager *manager, struct command *whole)
 	rename_maps(manager, whole);
 }
 
-/* ---- all of it ---- */
+/* ---- startup and reload ---- */
 
 void wishes_start(struct manager *manager)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
-		record->rewished = false; /* it is as it was before the start */
+		record->rewished = false; /* the settings at startup are not a change */
 	add_portals(manager, NULL);
 	wishes_log_in(manager, NULL);
 }
@@ -235,7 +247,7 @@ void wishes_start(struct manager *manager)
 int manager_fulfil(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
 {
 	struct command *whole = NULL;
-	struct wish_step *all; /* under way until all others have begun */
+	struct wish_step *all; /* placeholder step, pending until all other steps have started */
 	const int code = command_new(manager, reply, &whole, fault);
 
 	if (code < 0)
@@ -243,7 +255,10 @@ int manager_fulfil(struct manager *manager, const struct manager_reply *reply, s
 	all = wish_step_new(manager, whole, NULL);
 	wishes_log_out(manager, whole);
 	remove_unwished_portals(manager, whole);
-	/* What is new of a portal counts for its targets: they come after it. */
+	/*
+	 * Logins inherit options from their portal, so they wait until changed portals have been
+	 * updated.
+	 */
 	if (!add_portals(manager, whole))
 		wishes_log_in(manager, whole);
 	if (all) {
