@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Sessions that ought to be there and are not. One that was in has its paths still, which are down. Of
- * one that could not log in since the daemon's start nobody knows the units: its target has shown some
- * maps before, and these lack a path; or all of them, and then there is no map yet.
+ * Accounts for sessions that should be up, but are not. A session that was logged in before keeps
+ * its paths, which are down. The LUNs of a session that has not logged in since pathd started are
+ * unknown. pathd assumes that each map that its target has presented before lacks a path. If a map
+ * lacks all of its paths, it does not exist yet.
  */
 #include <string.h>
 
 #include "maps.h"
 
-/* Its paths are where its target has shown units before. */
+/* A session is expected to provide a path for each LUN that its target has presented before. */
 static bool belongs_to(const struct nexus *nexus, const struct map_record *record)
 {
 	return nexus->wanted && map_record_knows(record, nexus_storage(nexus));
@@ -81,7 +82,7 @@ void nexus_follow_absence(struct nexus *nexus)
 	}
 }
 
-/* ---- what maps lack ---- */
+/* ---- missing paths ---- */
 
 static bool has_path_of(const struct map *map, const struct nexus *nexus)
 {
@@ -132,9 +133,9 @@ void map_fill_loss(const struct map *map, struct manager_loss *loss)
 			add_loss(loss, nexus);
 }
 
-/* ---- maps that are not there ---- */
+/* ---- missing maps ---- */
 
-/* Where one of its targets lists its units and this is none of them, it was taken away. */
+/* If one of the LUN's targets is up and scanned, but does not present it, the LUN was unmapped. */
 static bool was_taken_away(const struct manager *manager, const struct map_record *record)
 {
 	const struct nexus *nexus;

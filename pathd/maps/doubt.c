@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A target said that its LUNs may lead to other units: each is asked who it is, all in one go. The
- * plane sends them nothing meanwhile; no path fails for it, and one whose unit is the same goes on.
- * And how we hear of it where no I/O does: by a question to a unit that is told of such changes.
+ * LUN revalidation. When a target reports that its LUNs have changed, pathd rereads the WWIDs of
+ * all of them. The engine data plane pauses their I/O meanwhile. No path fails for this, and a path
+ * resumes if its WWID is unchanged.
+ *
+ * An idle session would not receive the unit attention, so this file also polls each session for
+ * it.
  */
 #include "base/array.h"
 #include "maps.h"
@@ -10,9 +13,9 @@
 #include "pathd/scsi-sense.h"
 #include "task.h"
 
-#define LISTEN_SLACK 10 /* of the interval: sessions are asked together */
-#define SCAN_PAUSE_MS 100 /* who they are comes first; see doubt_hear() */
-#define AGAIN_MS 2000     /* our limit: after the last reason to ask */
+#define LISTEN_SLACK 10 /* timer slack is 1/10 of the interval, to poll sessions together */
+#define SCAN_PAUSE_MS 100 /* the WWID checks go first; see lun_revalidate_poll() */
+#define AGAIN_MS 2000     /* our limit: from the last trigger until all LUNs are checked again */
 
 static bool share_doubts(struct nexus *a, struct nexus *b)
 {
@@ -87,13 +90,13 @@ static void end_listen(struct task *task, const struct plane_result *result)
 
 static const struct task_ops listen_ops = { .step = end_listen };
 
-/* One that nobody wants is left alone: a question would make a disk of it. */
+/* Do not poll an unwanted LUN 0: the command would make the kernel create a disk for it. */
 static bool may_ask_unit_zero(const struct nexus *nexus)
 {
 	return !nexus->mute && unit_is_wanted(nexus, 0);
 }
 
-/* @again: what it says now is known. */
+/* @again: a LUN change is already known, so a unit attention must not start another revalidation */
 static void ask_unit_zero(struct nexus *nexus, bool again)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
@@ -106,7 +109,10 @@ static void ask_unit_zero(struct nexus *nexus, bool again)
 	task_execute(task, 0, cdb, (uint8_t)length, 0, CHECK_TIMEOUT_MS);
 }
 
-/* The first is asked again by doubt_hear(): whatever changes from here on, it will have heard of. */
+/*
+ * Resets ->asked so that lun_revalidate_poll() starts at the first path, which will report later
+ * changes.
+ */
 static void ask_units(struct nexus *nexus)
 {
 	struct path *path;
@@ -134,9 +140,12 @@ void doubts_ask(struct manager *manager)
 			ask_units(nexus);
 }
 
-/* ---- listening ---- */
+/* ---- polling for LUN changes ---- */
 
-/* The one after the path that was asked last; paths are listed in the order of their ids. */
+/*
+ * Returns the next path in service after the one that was polled last. The list is sorted by path
+ * ID.
+ */
 static struct path *next_path(struct nexus *nexus)
 {
 	struct path *first = NULL;
@@ -153,7 +162,7 @@ static struct path *next_path(struct nexus *nexus)
 	return first;
 }
 
-/* Nobody waits for it. */
+/* Checks all paths in the background: no I/O waits for these checks. */
 static void ask_all(struct nexus *nexus)
 {
 	struct path *path;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Units that are over at their LUN: gone from the target, or another one answers there. What the
- * plane has of them ends after the tables that named them were published anew, and only then what
- * is there now is looked at: through a device of its own.
+ * Deferred deletion of the devices of LUNs that were unmapped or replaced. The data plane deletes a
+ * device only after the tables that used it have been republished. A replacement LUN is probed only
+ * after that, so that it gets a new device.
  */
 #include <stdlib.h>
 
@@ -47,7 +47,7 @@ static void end_unit(struct manager *manager, const struct ended_unit *unit)
 	struct nexus *nexus = nexus_by_id(manager, unit->nexus_id);
 
 	if (!nexus || path_at(nexus, unit->lun))
-		return; /* it has ended with all its units, or this one is back */
+		return; /* the session was removed with all its LUNs, or this LUN is back */
 	if (ops->unit_forget)
 		ops->unit_forget(manager->plane, unit->nexus_id, unit->lun);
 	if (unit->replaced && nexus->number != 0)

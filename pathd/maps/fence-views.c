@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What people and programs see of keys on units, and of what is kept of fences. */
+/* JSON descriptions of reservation keys and stored fences. */
 #include <json-c/json.h>
 
 #include "json-members.h"
@@ -32,7 +32,7 @@ void reservation_put_key(struct json_object *out, const char *name, uint64_t key
 	put_text(out, name, text);
 }
 
-/* Ids are known of nodes of this cluster only. */
+/* Only the keys of this cluster contain a node ID. */
 static void put_node(struct json_object *out, uint64_t key, uint64_t own)
 {
 	if (reservation_key_owner(key, own) <= RESERVATION_KEY_PEER)
@@ -102,7 +102,7 @@ static struct json_object *describe_keys(const struct store_keys *keys, uint64_t
 
 struct listing {
 	struct json_object *array;
-	uint64_t own; /* the node's key; 0: it has none */
+	uint64_t own; /* this node's key; 0: it has none */
 };
 
 static void add_fence(void *owner, const char *map, const struct store_fence *fence)

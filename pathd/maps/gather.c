@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * New maps wait for the paths that come with the first: each that comes later is another table. They
- * wait while many units are looked at, too, as udev runs programs for each map, which takes the time
- * from the rest. A map that the plane has already is not new.
+ * Delays publishing a new map until its other paths are ready, because each later path costs a
+ * table reload. New maps also wait while many LUNs are being probed: udev runs programs for each
+ * map, which would slow down the probes. A map that already exists in the data plane is never
+ * delayed.
  */
 #include "maps.h"
 #include "manager/timer.h"
 
-#define QUIET_MS 1000 /* no path has come for so long: the others are not waited for */
+#define QUIET_MS 1000 /* stop waiting if no path has been added for this long */
 
 static bool goes_on(const struct manager *manager)
 {

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Maps that are made at boot, before there is a state folder: those that the system is on, and those of
- * disks that need no login, which LVM or a mount would take by one path as soon as udev tells of them. A file
- * beside the configuration names them, a line each: WWID [NAME [protected]].
+ * The list of maps to create at boot, before the state directory is available. These are the maps
+ * that the system runs on, and the maps of disks that need no login. LVM or a mount would otherwise
+ * open one path of such a disk as soon as udev announces it.
+ *
+ * The list is a file next to the configuration, with one line for each map: WWID [NAME
+ * [protected]].
  */
 #include <errno.h>
 #include <limits.h>
@@ -22,14 +25,15 @@ struct known {
 	struct list node; /* in manager->known */
 	struct hash_node by_wwid;
 	char wwid[PLANE_NAME_MAX];
-	char name[PLANE_NAME_MAX]; /* "": any */
-	bool protected; /* only a daemon that knows whether this node is fenced may make its map */
+	char name[PLANE_NAME_MAX]; /* "": no name yet */
+	/* uses reservations: only a daemon that knows the fence state may create it */
+	bool protected;
 };
 
-/* Owned by the pool's job: its thread may stay where the disk hangs. */
+/* Owned by the pool job, because its thread can outlive the manager if the disk hangs. */
 struct known_writer {
 	struct pool_job job;
-	struct manager *manager; /* NULL: nobody waits for it any more */
+	struct manager *manager; /* NULL: the manager has been freed */
 	char path[PATH_MAX];
 	char *text;
 	bool outdated;
@@ -108,7 +112,7 @@ static void on_written(struct pool_job *job)
 		write_file(writer->manager);
 }
 
-/* One at a time: what changes meanwhile goes out together. */
+/* Only one write runs at a time. Changes made in the meantime are combined into the next one. */
 static void write_file(struct manager *manager)
 {
 	cleanup(freep) struct known_writer *writer = NULL;
@@ -134,7 +138,7 @@ static bool is_kept(const struct manager *manager)
 	return manager->setup.known_file && manager->setup.plane_ops->unit_expect;
 }
 
-/* Returns 0, also for a line that says nothing, or -ENOMEM. */
+/* Returns 0, also for an empty line, a comment or a duplicate, or -ENOMEM. */
 static int read_line(struct manager *manager, const char *line)
 {
 	char wwid[PLANE_NAME_MAX], name[PLANE_NAME_MAX] = "", word[16] = "";
@@ -180,7 +184,7 @@ void known_free(struct manager *manager)
 	hash_clear(&manager->known_by_wwid);
 }
 
-/* ---- which they are ---- */
+/* ---- updating and querying the list ---- */
 
 void known_forget(struct manager *manager, const char *wwid)
 {
@@ -214,7 +218,7 @@ void known_follow(const struct map *map)
 
 	if (!is_kept(manager) || !is_needed_early(map))
 		return;
-	/* Who uses its disk as it is must find that at the next boot, too. */
+	/* The disk may be used directly, without a map. That must also work after the next boot. */
 	if (map->refused || map_is_removed(map)) {
 		known_forget(manager, stored->wwid);
 		return;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * LUNs that a target lists and that become no paths: controllers, enclosures, units for managing the
- * array, numbers behind which nothing is. They are told once, counted, and with each list of the
- * target's LUNs asked by one INQUIRY whether they are disks now.
+ * LUNs that a target reports but that get no path: controllers, enclosures, management LUNs, and
+ * numbers without a logical unit. pathd logs each one once and counts them. After each REPORT LUNS,
+ * it sends one INQUIRY to each of them to check whether it has become a disk.
  */
 #include "left-out.h"
 
@@ -17,13 +17,13 @@
 #include "pathd/scsi-vpd.h"
 #include "task.h"
 
-#define SHOWN_MAX 4 /* our limit, for one line */
+#define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 
 struct left_unit {
 	struct list node; /* in nexus->left_out.units */
 	uint64_t lun;
 	bool listed;       /* by the last REPORT LUNS */
-	struct task *look; /* INQUIRY runs; or NULL */
+	struct task *look; /* the running INQUIRY, or NULL */
 	char why[96];
 };
 
@@ -56,11 +56,11 @@ static void tell(const struct nexus *nexus, enum manager_event_level level, cons
 		    &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
 }
 
-/* ---- units ---- */
+/* ---- adding and removing ---- */
 
 /*
- * Most targets have a controller or nothing at LUN 0, most hosts a drive or two, and a unit that is being
- * unmapped is listed a moment longer: no news.
+ * Common cases are logged only at debug level: most targets have a controller or nothing at LUN 0,
+ * most hosts have local drives, and a LUN that is being unmapped stays listed briefly.
  */
 static void tell_unit(const struct nexus *nexus, const struct left_unit *unit, bool manages, bool gone)
 {
@@ -93,7 +93,7 @@ void left_out_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *p
 	if (!unit) {
 		unit = calloc(1, sizeof(*unit));
 		if (!unit)
-			return; /* then it is probed again with the next list */
+			return; /* the LUN is probed again after the next scan */
 		unit->lun = lun;
 		unit->listed = true;
 		list_append(&nexus->left_out.units, &unit->node);
@@ -112,7 +112,7 @@ void left_out_remove(struct nexus *nexus, uint64_t lun)
 		free_unit(nexus, unit);
 }
 
-/* ---- are they disks now? ---- */
+/* ---- rechecking the device type ---- */
 
 static bool is_disk(const struct nexus *nexus, const struct task *task,
 		    const struct plane_result *result)
@@ -162,7 +162,7 @@ bool left_out_look(struct nexus *nexus, uint64_t lun)
 	return true;
 }
 
-/* ---- the list ---- */
+/* ---- processing a LUN list ---- */
 
 void left_out_begin(struct nexus *nexus)
 {
@@ -219,7 +219,7 @@ void left_out_free(struct nexus *nexus)
 		free_unit(nexus, unit);
 }
 
-/* ---- for people ---- */
+/* ---- human-readable summary ---- */
 
 __attribute__((format(printf, 3, 4))) static void add(char *text, size_t size, const char *format,
 						      ...)

@@ -1,26 +1,38 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a target lists and pathd leaves out; for nexus.c, path.c, task.c and views.c. */
+/*
+ * Tracks the LUNs that a target reports but pathd skips. Used by nexus.c, path.c, task.c and the
+ * views.
+ */
 #pragma once
 
 #include "maps.h"
 
-/** The LUN's bring-up ended with @fault: it is no disk for us. Told once. */
+/**
+ * Records that @lun is not a usable disk, because its probe failed with @fault. Logs each reason
+ * once.
+ */
 void left_out_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
 		  const struct fault *fault);
-/** It has become one. */
+/** Removes @lun from the skipped LUNs, if it is one of them. */
 void left_out_remove(struct nexus *nexus, uint64_t lun);
 
-/** A new list of LUNs comes: after begin(), look() for each without a path, then end(). */
+/**
+ * Starts processing a new LUN list. Next, call skipped_luns_recheck() for each listed LUN that has
+ * no path, and then skipped_luns_end().
+ */
 void left_out_begin(struct nexus *nexus);
-/** Was the LUN left out? Then it is asked again, and gets its path if it is a disk now. */
+/**
+ * Returns whether @lun was skipped. If so, sends an INQUIRY, and creates a path if it is now a
+ * disk.
+ */
 bool left_out_look(struct nexus *nexus, uint64_t lun);
 void left_out_end(struct nexus *nexus);
-/** LUNs of the list that nobody can ask: too many, or addressed in an unknown way. */
+/** Records how many listed LUNs exceed the session's limit, or use an unknown addressing method. */
 void left_out_count(struct nexus *nexus, uint32_t beyond, uint32_t unknown);
 
-/** The connection has ended. */
+/** Abandons the outstanding INQUIRY commands. Call when the connection is lost. */
 void left_out_stop(struct nexus *nexus);
 void left_out_free(struct nexus *nexus);
 
-/** One line for people; "" when nothing is left out. */
+/** Formats a one-line, human-readable summary, or "" if no LUN is skipped. */
 void left_out_text(const struct nexus *nexus, char *text, size_t size);

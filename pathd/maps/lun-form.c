@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Above 255 the number of a LUN does not tell its bytes: most targets address it in the flat space, LIO
- * writes the number as it is. To try both might meet another unit, so the target's own list is asked.
+ * A LUN number above 255 has two encodings: most targets use flat space addressing, but LIO uses
+ * the plain number. Trying both could reach the wrong LUN, so pathd learns the format from REPORT
+ * LUNS.
  * Source: SAM-5, "Single level LUN structure"; Linux drivers/scsi/scsi_common.c (int_to_scsilun).
  */
 #include "lun-form.h"
@@ -11,7 +12,7 @@
 #include "manager/scsi.h"
 #include "pathd/scsi-vpd.h"
 
-#define LOW_LUNS 256 /* have one form; of a longer list one at least is none of them */
+#define LOW_LUNS 256 /* these have one encoding; a longer list includes a higher LUN */
 
 uint64_t nexus_lun(const struct nexus *nexus, uint32_t number)
 {
@@ -48,7 +49,10 @@ void lun_form_on_list(struct nexus *nexus, const uint8_t *data, size_t length)
 		units_find_wanted(nexus);
 }
 
-/* The list has gone to lun_form_on_list() by now; without one, who needs it asks again. */
+/*
+ * scsi.c has already passed the list to lun_form_on_list(). After a failure, the caller queries
+ * again.
+ */
 static void on_answer(void *owner, const struct manager_scsi_answer *answer, const struct fault *fault)
 {
 }

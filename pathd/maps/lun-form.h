@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* From the number that people use to the LUN as the target of a nexus writes it. */
+/* Converts a LUN number to the 8-byte LUN in the addressing format of a nexus's target. */
 #pragma once
 
 #include "maps.h"
 
-/** In the flat space, as long as nothing else is known. */
+/** Returns the 8-byte LUN for @number. Assumes flat space addressing until the format is known. */
 uint64_t nexus_lun(const struct nexus *nexus, uint32_t number);
 
-/** False: nexus_lun() of @number would be a guess. */
+/** Returns false if nexus_lun() would have to guess the format for @number. */
 bool lun_form_is_known(const struct nexus *nexus, uint32_t number);
 
-/** Ask the target; when it has told, the units that are wanted get their paths. */
+/**
+ * Sends REPORT LUNS to learn the format. Once it is known, paths to the attached LUNs are created.
+ */
 void lun_form_ask(struct nexus *nexus);
 
-/** The target has listed these. */
+/** Learns the format from the LUNs that the target has reported. */
 void lun_form_learn(struct nexus *nexus, const uint64_t *luns, size_t count);
 
-/** The same with an answer to REPORT LUNS that is none of a scan. */
+/** Like lun_form_learn(), for the data of a REPORT LUNS command that was not part of a scan. */
 void lun_form_on_list(struct nexus *nexus, const uint8_t *data, size_t length);

@@ -42,7 +42,9 @@ static bool is_counted(const struct path *path)
 	       path_knows_size(path);
 }
 
-/* The same for sessions that have not come up since pathd took over the map from the kernel. */
+/*
+ * Likewise, a session that has not come up since pathd adopted the map may have the only good path.
+ */
 static bool awaits_sessions(const struct map *map)
 {
 	return map->inherited && !map->published && map_record_is_awaited(map->manager, map->record);

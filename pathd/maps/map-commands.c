@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What an administrator does to maps: on disk first, then live with I/O running. */
+/* Commands that change maps. A change is stored first, and then applied while I/O continues. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,16 +13,16 @@
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 
-/* New settings of a map that wait for the disk. */
+/* New map settings that are being written to the state database. */
 struct map_change {
 	struct manager *manager;
 	struct command *command;
-	struct map_record *record; /* its map may end meanwhile, and come back as another */
+	struct map_record *record; /* its map may be freed and recreated in the meantime */
 	struct store_map stored;
-	bool with_paths; /* the paths below replace all that are stored */
+	bool with_paths; /* ->paths replaces all stored path settings */
 	struct store_path *paths;
 	size_t path_count;
-	const char *what; /* for the event; static */
+	const char *what; /* event text; a static string */
 };
 
 static void free_change(struct map_change *change)
@@ -76,7 +76,7 @@ static void apply_settings(struct map *map)
 	}
 }
 
-/* With its unit: another map may have got the new name since. */
+/* Formats the old name together with the WWID, because another map may get the new name later. */
 static const char *old_name(const char *name, const struct map_record *record, char out[OLD_NAME_SIZE])
 {
 	snprintf(out, OLD_NAME_SIZE, "%.*s %s", PLANE_NAME_MAX, name, record->stored.wwid);
@@ -173,7 +173,7 @@ static bool changes_paths(const struct map_change *change)
 						  change->path_count * sizeof(*change->paths)) != 0));
 }
 
-/* *change is taken when it has to wait for the disk. */
+/* Takes ownership of *@change if it starts a write to the state database. */
 static int submit(struct map_change **change, const struct manager_reply *reply, struct fault *fault)
 {
 	const struct map_record *record = (*change)->record;
@@ -189,7 +189,9 @@ static int submit(struct map_change **change, const struct manager_reply *reply,
 	return code;
 }
 
-/* All settings are written at once: a second change beside the first would undo it. */
+/*
+ * Allows one change at a time: each writes all settings, so a concurrent one would undo the first.
+ */
 static int change_new(struct manager *manager, struct map_record *record, const char *what,
 		      struct map_change **out, struct fault *fault)
 {
@@ -242,7 +244,10 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	char old[OLD_NAME_SIZE];
 	struct map *found;
 
-	/* A name that it never had may be mistyped, and then the new one is another unit's. */
+	/*
+	 * Accept a repeated rename only if this map really had the old name. Otherwise the old name
+	 * may be a typo, and the new name may belong to a different LUN.
+	 */
 	if (named && strcmp(named->record->stored.name, name) == 0 &&
 	    removed_before(manager, "name", old_name(map, named->record, old)))
 		return command_unneeded(manager, reply, name, "was renamed already", fault);
@@ -274,7 +279,7 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 	return submit(&change, reply, fault);
 }
 
-/* ---- the end ---- */
+/* ---- removal ---- */
 
 void map_on_gone(struct map *map)
 {
@@ -325,7 +330,10 @@ void map_retire(struct map *map)
 		map_free(map);
 		return;
 	}
-	/* Somebody may have opened it since. Its disks are let go in any case. */
+	/*
+	 * A process may have opened the map meanwhile. Publish the empty table to release the disks
+	 * anyway.
+	 */
 	map_publish(map);
 	map->removing = true;
 	manager->setup.plane_ops->map_remove(manager->plane, map->id, false);
@@ -338,7 +346,7 @@ void map_leave(struct map *map)
 	map->manager->setup.plane_ops->map_remove(map->manager->plane, map->id, false);
 }
 
-/* A plane that can refuse says later what came of it. */
+/* A data plane that can refuse a removal reports the result asynchronously. */
 static void remove_map(struct map *map, bool force, struct command *command)
 {
 	struct manager *manager = map->manager;
@@ -353,7 +361,7 @@ static void remove_map(struct map *map, bool force, struct command *command)
 		map_on_gone(map);
 }
 
-/* It is not there: its unit may be gone. */
+/* Replies to the removal of a map that does not exist. Its LUN may be gone. */
 static int answer_removal(struct manager *manager, const char *name, const struct manager_reply *reply,
 			  struct fault *fault)
 {
@@ -391,7 +399,7 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 				 "map %s was there before the daemon's start, and is not taken over yet: try "
 				 "it again",
 				 found->record->stored.name);
-	/* A plane that can refuse knows better who has it open now. */
+	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->clients > 0 && !force && !can_refuse(manager))
 		return fault_because(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
 				     found->record->stored.name, found->clients,
@@ -419,7 +427,7 @@ static size_t fill_policy_paths(const struct map *map, struct policy_path paths[
 	return count;
 }
 
-/* Kept by what lasts: target and portal, not by numbers of this run. */
+/* Stores path settings by target and portal, because path IDs do not survive a restart. */
 static int keep_settings(struct map_change *change, const struct map *map,
 			 const struct policy_path_setting *settings, size_t count,
 			 struct fault *fault)
@@ -434,7 +442,7 @@ static int keep_settings(struct map_change *change, const struct map *map,
 		const struct path *path = map_path(map, settings[i].path_id);
 		struct store_path *kept = &change->paths[change->path_count];
 
-		if (!path) /* policy_check() has refused unknown ones */
+		if (!path) /* policy_check() has rejected unknown paths */
 			continue;
 		memcpy(kept->wwid, change->stored.wwid, sizeof(kept->wwid));
 		snprintf(kept->target_name, sizeof(kept->target_name), "%s", path->nexus->target);
@@ -504,8 +512,9 @@ int manager_policy_reset(struct manager *manager, const char *map,
 }
 
 /*
- * Programs say so before they take a map away; whoever gets the unit next must not find it so. Of a map of
- * before nobody tells when it is taken away: there it lasts until a path leads to the unit.
+ * Programs disable queueing before they remove a map. The setting is not stored, so that it does
+ * not affect the next user of the LUN. pathd is not notified when a map is removed before its
+ * adoption, so for such a map the setting lasts only until a path to the LUN is found.
  */
 static int set_queueing(struct manager *manager, struct map_record *record, bool on,
 			const struct manager_reply *reply, struct fault *fault)
@@ -532,7 +541,9 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 	return 0;
 }
 
-/* Also of one that was there before the daemon, and to which no path has led since: its users wait in it. */
+/*
+ * Also finds a pre-existing map that has had no path since pathd started: it may have queued I/O.
+ */
 static struct map_record *find_record(struct manager *manager, const char *name, struct fault *fault)
 {
 	struct map_record *record = map_record_called(manager, name);
@@ -630,7 +641,7 @@ void map_on_shared(struct map *map, const struct fault *fault)
 		events_emit(map->manager->events, &subject, "its unit has no user beside it any more");
 		return;
 	}
-	if (map->config->allow_second_user) { /* the event is that of map_on_trouble() */
+	if (map->config->allow_second_user) { /* map_on_load_error() emits the event */
 		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s", fault->text);
 		refusal_keep(map->manager, &map->second_user, EVENT_MAP_NOT_MADE, "map", name, why,
 			     "it takes that path when this use has ended");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the units of maps complain of: one event when it begins, a line in the status while it lasts,
- * and an event when writes go well again.
+ * Reports the LUN alerts of maps: one event when an alert is raised, a status entry while it is
+ * active, and an event when writes succeed again.
  */
 #include <stdlib.h>
 
@@ -39,7 +39,10 @@ static const struct {
 		"look at the disks on the storage, and check what lies on the map" },
 };
 
-/* Over all its paths. A plane may have to ask the kernel: only where it matters. */
+/*
+ * Sums the writes of all paths. This may query the kernel, so it is done only for alerts that need
+ * it.
+ */
 static uint64_t count_writes(const struct map *map, enum unit_complaint complaint)
 {
 	const struct manager *manager = map->manager;
@@ -108,7 +111,7 @@ void map_hear_complaint(struct map *map, const struct dsm_rule *rule)
 	const uint64_t now_ms = manager_now_ms(map->manager);
 	struct unit_hearing *hearing;
 
-	/* Reservations of a protected map tell more by themselves. */
+	/* A map that uses reservations reports conflicts itself, in more detail. */
 	if (complaint == UNIT_COMPLAINT_NONE ||
 	    (complaint == UNIT_COMPLAINT_RESERVED && map->reservation))
 		return;

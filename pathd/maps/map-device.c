@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Whoever logged in opens the maps next. The kernel makes them a moment after they were published,
- * and udev their nodes when it has read what is on them: commands that bring maps wait for both.
- * So they do for a new path of a map that is there: callers look at once what holds their disk.
+ * Lets commands wait until their maps can be opened, because callers open the maps right after a
+ * login. The kernel creates a map shortly after it is published, and udev creates its device node
+ * after reading its contents. Commands also wait for a new path of an existing map, because callers
+ * immediately check which device holds their disk.
  */
 #include "maps.h"
 #include "manager/timer.h"
@@ -27,7 +28,7 @@ void map_await_device(struct map *map)
 	list_append(&manager->awaited_maps, &map->awaited);
 }
 
-/* One that has no path, or is refused, has no device for long. */
+/* A map that has no path, is blocked or failed to load will not get a device soon. */
 static bool will_come(const struct map *map)
 {
 	return !map->refused && !map->published->blocked && map_usable(map, NULL) > 0;

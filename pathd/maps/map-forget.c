@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A map's name and settings are kept for its unit, which may come back after years. Only an administrator
- * knows which never will.
+ * Lists and purges the records of maps that do not exist. pathd keeps a map's name and settings
+ * indefinitely, because only an administrator knows that its LUN will never return.
  */
 #include <errno.h>
 #include <json-c/json.h>
@@ -15,11 +15,11 @@
 #include "manager/removed.h"
 #include "reservation.h"
 
-/* Waits for the disk. */
+/* A purge that is being written to the state database. */
 struct forgetting {
 	struct manager *manager;
 	struct command *command;
-	struct map_record *record; /* owned, and not listed: a unit that comes back now is a new one */
+	struct map_record *record; /* owned, unregistered: the LUN would now count as new */
 };
 
 static struct json_object *describe(const struct map_record *record)
@@ -52,7 +52,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	if (code < 0)
 		command_fail(forgetting->command, fault);
 	if (code < 0 && !map_record_find(forgetting->manager, record->stored.wwid)) {
-		map_record_read_wish(forgetting->manager, record); /* files may have been read again */
+		map_record_read_wish(forgetting->manager, record); /* after a possible reload */
 		map_record_list(forgetting->manager, record);
 	} else {
 		removed_note(forgetting->manager, "map", record->stored.name);
@@ -64,7 +64,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	command_release(forgetting->command);
 }
 
-/* What would end when the unit comes back; NULL: nothing. */
+/* Returns the reservation state that would be lost if the LUN returned after a purge, or NULL. */
 static const char *find_tie(const struct manager *manager, const struct map_record *record)
 {
 	switch (record->reservation.intent) {

@@ -180,7 +180,7 @@ static bool find_preferred(const struct map *map, const struct store_map_lun *st
 	return true;
 }
 
-/* The map's LUN on the same session. A stored LUN that could not be probed may still be that. */
+/* Returns the map's LUN on the same session. This may be a stored LUN that could not be probed. */
 static struct path *find_original(const struct map *map, const struct store_map_lun *stored,
 				  const struct path *path)
 {
@@ -248,7 +248,10 @@ static enum lun_choice choose(struct map *map, const struct map_record *record, 
 	if (original && is_being_probed(original))
 		return LUN_SKIP;
 	if (original && stored && stored->lun == path->lun && is_in_use(map, path->nexus, path->lun)) {
-		/* The session joined with another number, and now presents the one of the others. */
+		/*
+		 * The session joined with another LUN number, and now presents the one that the
+		 * other sessions use.
+		 */
 		map_evict_path(original);
 		return LUN_USE;
 	}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * With join = proven a target that is new to a map must lead to the same unit: dsm-mark.h finds out. One
- * path at a time is compared with a map, as a key that is seen must be that path's.
+ * With join = proven, verifies that a target that is new to a map reaches the same logical unit.
+ * dsm-mark.h does this with a temporary probe key. Only one path at a time is verified against a
+ * map, so that a probe key that is seen must belong to that path.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,8 +12,8 @@
 #include "pathd/dsm-mark.h"
 #include "task.h"
 
-#define SOON_MS 2000   /* our limits: a path did not answer; */
-#define LATER_MS 60000 /* others had keys */
+#define SOON_MS 2000   /* our limit: retry delay if a path did not respond */
+#define LATER_MS 60000 /* our limit: retry delay if other hosts had keys registered */
 
 const char mark_hint[] =
 	"if it is the same unit, name both targets in same-storage of [claim] in pathd.conf; if not, give it "
@@ -25,7 +26,7 @@ struct mark {
 	uint32_t map_id;
 	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
 	struct task *task;
-	struct dsm_mark machine; /* ended: the path waits for the next attempt, or for its next login */
+	struct dsm_mark machine; /* after a failure, the path waits for a retry or its next login */
 };
 
 static bool is_up(const struct path *path)
@@ -34,7 +35,7 @@ static bool is_up(const struct path *path)
 	       path->nexus->number == path->dsm.nexus;
 }
 
-/* One that has this node's key, where the map is protected. */
+/* Chooses the map's path to compare with. Prefers one on which this node's key is registered. */
 static struct path *choose_known(const struct map *map)
 {
 	struct path *known = NULL;
@@ -46,9 +47,9 @@ static struct path *choose_known(const struct map *map)
 	return known;
 }
 
-/* ---- the machine ---- */
+/* ---- running the state machine ---- */
 
-/* Another unit stays another one, until its next login. */
+/* A definite result (a different LUN, or no support) is not retried before the next login. */
 static void refuse(struct mark *mark, const struct fault *fault)
 {
 	const uint64_t now_ms = manager_now_ms(mark->task->manager);
@@ -84,7 +85,7 @@ static void conclude(struct mark *mark, struct fault *fault)
 	map_place_waiting(map);
 }
 
-/* False: there is no such way now. */
+/* Returns false if the path for the command is unavailable. */
 static bool send_command(struct mark *mark)
 {
 	const struct dsm_reservation_command *command = &mark->machine.command;
@@ -155,7 +156,7 @@ static const struct task_ops mark_ops = {
 	.tick = on_tick,
 };
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 static void read_config(const struct map *map, const struct path *path, struct dsm_mark_config *out)
 {
@@ -230,6 +231,6 @@ void mark_end(struct path *path)
 	if (!map || map->marked != path)
 		return;
 	map->marked = NULL;
-	if (!map->manager->closing) /* it is another one's turn */
+	if (!map->manager->closing) /* verify the next waiting path */
 		map_place_waiting(map);
 }

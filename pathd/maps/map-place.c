@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Which map a path belongs to: the one whose unit it shows, or a new one. Units of other transports
- * than iSCSI become maps when they have two paths; until then a path of theirs is left in peace.
+ * Assigns each path to the map of its LUN, and creates that map if necessary. A LUN of a transport
+ * other than iSCSI gets a map only when it has two paths; until then, pathd leaves its path alone.
  */
 #include <errno.h>
 #include <string.h>
@@ -14,7 +14,6 @@ static const char lookalike_hint[] =
 	"if they are two units, give one another serial number on the storage; if they are one, name "
 	"both targets in same-storage of [claim] in pathd.conf, log out from one and in again";
 
-/* @hint: what can be done; NULL: it is as somebody wants it, and does not stand in the status */
 void map_refuse_path(struct path *path, const char *why, const char *hint)
 {
 	char name[32];
@@ -48,7 +47,7 @@ static void read_setting(struct path *path)
 static void join(struct map *map, struct path *path)
 {
 	path->map = map;
-	if (path->unplaced) /* what was said of it is over */
+	if (path->unplaced) /* replace the reason why it was in no map */
 		path_note(path, "has joined its map");
 	path->unplaced = false;
 	refusal_end(&path->refusal);
@@ -67,7 +66,7 @@ static void join(struct map *map, struct path *path)
 	map_touch(map);
 }
 
-/* ---- paths that nobody uses ---- */
+/* ---- unused paths ---- */
 
 static void stop_waiting(struct path *path)
 {
@@ -75,7 +74,7 @@ static void stop_waiting(struct path *path)
 	list_remove(&path->skipped);
 }
 
-/* No trouble, and nothing to tell: most hosts have such disks. */
+/* This is not reported as a problem, because most hosts have such disks. */
 static void leave(struct path *path, const char *why)
 {
 	path->unplaced = true;
@@ -91,7 +90,7 @@ static void describe(const struct map *lookalike, const struct path *path, char 
 		 "the world", lookalike->record->stored.name, path->nexus->target);
 }
 
-/* @another: what find_another() says; @lookalike: a map whose unit looks the same, or NULL */
+/* @another: the result of find_second_path(); @lookalike: a map with a duplicate WWID, or NULL */
 static void wait_for_another(struct path *path, enum dsm_join another, const struct map *lookalike)
 {
 	struct manager *manager = path->nexus->manager;
@@ -125,7 +124,9 @@ static enum dsm_join compare(const struct dsm_unit *unit, const struct path *pat
 			    : dsm_group_join_elsewhere(unit, &path->dsm.unit, fault);
 }
 
-/* How near the nearest path comes that waits, too: DSM_JOIN_MEMBER leads to the same unit. */
+/*
+ * Returns the best match among the other waiting paths. DSM_JOIN_MEMBER: one reaches the same LUN.
+ */
 static enum dsm_join find_another(struct path *path)
 {
 	struct unit_walk walk = {
@@ -150,7 +151,6 @@ static enum dsm_join find_another(struct path *path)
 	return nearest;
 }
 
-/* The map is there now: so are those that waited for it. */
 void map_place_waiting(const struct map *map)
 {
 	struct path *waiting[POLICY_PATHS_MAX];
@@ -167,7 +167,7 @@ void map_place_waiting(const struct map *map)
 		map_place_path(waiting[i]);
 }
 
-/* ---- the map ---- */
+/* ---- finding or creating the map ---- */
 
 static bool is_nearer(const struct map *map, const struct map *than, const struct nexus *nexus)
 {
@@ -194,14 +194,17 @@ static const char *refusal_hint(int code)
 	}
 }
 
-/** The maps whose unit looks like a path's. */
+/** The maps whose identity matches that of a path. */
 struct finding {
-	struct map *map;       /* that the path belongs to; NULL: none */
-	struct map *lookalike; /* of a unit of another storage; NULL: none */
-	struct fault fault;    /* code not 0: it must not join ->map */
+	struct map *map;       /* the map that the path belongs to, or NULL */
+	struct map *lookalike; /* a map with the same WWID on another array, or NULL */
+	struct fault fault;    /* if ->code is not 0, the path must not join ->map */
 };
 
-/* The oldest map whose unit it shows; one that has its target comes before. */
+/*
+ * Finds the map of the path's LUN. Prefers a map that already uses the path's target, then the
+ * oldest.
+ */
 static void find_map(struct path *path, struct finding *out)
 {
 	struct unit_walk walk = {
@@ -237,7 +240,7 @@ static void find_map(struct path *path, struct finding *out)
 	}
 }
 
-/* Nobody can tell whether it is the same data: the administrator is told. */
+/* pathd cannot determine whether the two LUNs hold the same data, so it warns the administrator. */
 static void tell_lookalike(struct map *map, const struct map *other, const struct path *path)
 {
 	struct manager *manager = map->manager;
@@ -265,7 +268,9 @@ void map_end_refusals(const struct map *map)
 			refusal_end(&other->refusal);
 }
 
-/* Also who is the first after a restart must be as trusted as those of before. */
+/*
+ * The first path after a restart must also meet the trust requirements of the map's stored targets.
+ */
 static int may_found(struct path *path, struct fault *fault)
 {
 	const struct map_record *record = map_record_for(path->nexus->manager, path);
@@ -308,7 +313,7 @@ static enum config_verdict claim(const struct path *path)
 			     path->nexus->transport);
 }
 
-/* A map that somebody uses goes on, with all its paths, until it can end. */
+/* A map that may be in use keeps all its paths until it can be removed. */
 static bool is_excluded(const struct path *path, const struct finding *found)
 {
 	const struct map_record *record = found->map ? found->map->record : NULL;
@@ -319,7 +324,7 @@ static bool is_excluded(const struct path *path, const struct finding *found)
 	return map_excludes(path);
 }
 
-/* Also one of multipathd's that is still there, whose other paths may be away just now. */
+/* This includes a map that multipathd has left, whose other paths may be down at the moment. */
 static bool had_map(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
@@ -329,7 +334,10 @@ static bool had_map(struct path *path)
 	       (path->dsm.unit.identity.worldwide && map_was_there(manager, wwid));
 }
 
-/* A session's disks are all kept from the host, as it is not known before which get a map. */
+/*
+ * Releases a disk to the host. pathd first claims all disks of a session, before it knows which get
+ * a map.
+ */
 static void release(struct path *path, const char *why)
 {
 	const struct manager *manager = path->nexus->manager;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A map's table: the policy that counts, the groups it makes, and whether the plane knows them. */
+/*
+ * Builds a map's table: selects the policy, computes the path groups, and publishes them to the
+ * data plane.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,10 +13,10 @@
 #include "port-switch.h"
 
 #define ROUND_ROBIN_NUMBER 2
-#define PROOF_MS 2000 /* our limit: a path whose session lives proves who it is, or is none */
-#define SWITCH_MS 30000U /* our limit: a port group that stands by is active by then, or will not be */
-#define SWITCH_WORK_MS 20000U /* of these, beside the pauses that alua-delay makes */
-#define TAKEN_AWAY_MS 60000U /* our limit: a controller that takes over may list nothing for a while */
+#define PROOF_MS 2000 /* our limit: how long I/O is queued while paths are revalidated */
+#define SWITCH_MS 30000U /* our limit: how long I/O is queued for a port group switch */
+#define SWITCH_WORK_MS 20000U /* the part of that for the switch itself, without alua-delay */
+#define TAKEN_AWAY_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
 
 bool map_asymmetric(const struct map *map)
 {
@@ -25,7 +28,9 @@ bool map_asymmetric(const struct map *map)
 	return false;
 }
 
-/* Round robin on a unit with port groups silently means its subset. Microsoft's rule. */
+/*
+ * On a LUN with ALUA, round robin silently becomes round robin with subset, as in Microsoft MPIO.
+ */
 static const struct policy_ops *fitting(const struct policy_ops *policy, bool asymmetric)
 {
 	if (asymmetric && policy->number == ROUND_ROBIN_NUMBER)
@@ -34,8 +39,8 @@ static const struct policy_ops *fitting(const struct policy_ops *policy, bool as
 }
 
 /*
- * Without keys on every path only one of them may be used at a time: whoever takes the unit over
- * must be able to keep this node out.
+ * Without a key on every path, only one path may be used at a time: a node that takes over the LUN
+ * must be able to deny this node access.
  */
 static void hold_to_failover(struct map *map)
 {
@@ -92,7 +97,7 @@ enum policy_failback map_failback(const struct map *map)
 	return settings.specified & STORE_MAP_FAILBACK ? settings.failback : map->config->failback;
 }
 
-/* The first group with a path that can be used carries the I/O. */
+/* The first group with a usable path handles the I/O. */
 static void mark_in_use(struct map *map)
 {
 	uint32_t active = POLICY_GROUP_NONE;
@@ -165,8 +170,9 @@ void map_fill_unit(const struct map *map, struct plane_unit *unit)
 }
 
 /*
- * On this attachment of its nexus, good, and with our key where keys count. I/O to a group that stands by
- * would have the kernel's handler switch it, whatever we have decided.
+ * A usable path is in service, is verified on the current connection, and has a registered key if
+ * the map uses reservations. With automatic switching, standby paths are excluded: I/O to them
+ * would make the kernel's device handler switch port groups, regardless of pathd's decision.
  */
 static bool is_usable(const struct path *path)
 {
@@ -178,7 +184,9 @@ static bool is_usable(const struct path *path)
 	       (!path->map->reservation || path->registered);
 }
 
-/* All that are wanted: one that is down keeps its place, so that only its flags change. */
+/*
+ * Paths that are down stay in the table, so that only their flags change. Logged-out paths do not.
+ */
 static void fill_paths(const struct map *map, struct map_table *table)
 {
 	const struct path *path;
@@ -204,8 +212,8 @@ static void fill_paths(const struct map *map, struct map_table *table)
 }
 
 /*
- * All paths are asked anew which unit they lead to, as after a LUN was added to the target, or which
- * key they have.
+ * Returns whether the map has no usable path only because WWIDs or keys are being reread, as
+ * happens after a LUN is added to the target.
  */
 static bool awaits_proof(const struct map *map)
 {
@@ -225,7 +233,10 @@ static bool awaits_proof(const struct map *map)
 	return found;
 }
 
-/* By an administrator's word: no path will come back, and who waits for one can never close the map. */
+/*
+ * Returns whether an administrator has logged out all paths. Queued I/O must then fail: no path
+ * will return, and a process that waits for one could never close the map.
+ */
 static bool is_let_go(const struct map *map)
 {
 	const struct path *path;
@@ -236,7 +247,10 @@ static bool is_let_go(const struct map *map)
 	return map->path_count > 0 || map->let_go;
 }
 
-/* The longest pause before a switch is four delays; there is time for the switch itself after it. */
+/*
+ * The longest wait before a switch is four times alua-delay. The switch itself needs time after
+ * that.
+ */
 static uint32_t switch_hold_ms(const struct map *map)
 {
 	return MAX_OF(SWITCH_MS, SWITCH_WORK_MS + 5 * map->config->alua_delay_ms);
@@ -253,10 +267,16 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 	}
 	table->no_path = no_path.action;
 	table->no_path_timeout_ms = no_path.timeout_ms + map->spared_ms;
-	/* On a session that lives the target has said that it has the unit no more: that is no outage. */
+	/*
+	 * The target has unmapped the LUN on a working session. This is not an outage, so fail
+	 * sooner.
+	 */
 	if (map->path_count == 0 && map->taken_away && table->no_path == PLANE_NO_PATH_TIMEOUT)
 		table->no_path_timeout_ms = MIN_OF(table->no_path_timeout_ms, TAKEN_AWAY_MS);
-	/* A path that stands by is a path. The plane must know before it loses the last active one. */
+	/*
+	 * Queue I/O if a switch can provide a path. The data plane needs this before its last path
+	 * fails.
+	 */
 	if (port_switch_is_hopeful(map) &&
 	    (table->no_path == PLANE_NO_PATH_FAIL ||
 	     (table->no_path == PLANE_NO_PATH_TIMEOUT && !map->reservation &&
@@ -277,7 +297,7 @@ static size_t table_bytes(size_t paths)
 
 static struct map_table *make_table(const struct map *map)
 {
-	/* Zeroed, so that two tables can be compared whole. */
+	/* Zeroed, so that tables can be compared with memcmp(). */
 	struct map_table *table = calloc(1, table_bytes(map->path_count));
 
 	if (!table)
@@ -334,7 +354,10 @@ bool map_publish(struct map *map)
 	table = make_table(map);
 	if (!table || (same_table(map->published, table) && !map->renamed))
 		return false;
-	/* A fenced node's users get errors, also those of a map that an earlier daemon left. */
+	/*
+	 * Publish a blocked table even without a path, so that I/O to a fenced node's pre-existing
+	 * map fails.
+	 */
 	if (!map->published && map_usable(map, NULL) == 0 && !table->blocked)
 		return false;
 	if (tell_plane(map, table, &fault) < 0) {

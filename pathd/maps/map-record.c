@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What is kept of maps for ever: name, alias, policy, settings of paths. Found by WWID. */
+/* The persistent records of maps, keyed by WWID: name, alias, policy and path settings. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,7 +80,7 @@ static void unlist_names(struct manager *manager, struct map_record *record)
 	hash_remove(&manager->records_by_name, &record->by_name);
 	if (record->stored.alias[0])
 		hash_remove(&manager->records_by_alias, &record->by_alias);
-	manager->map_numbers.next = 0; /* one may be free again */
+	manager->map_numbers.next = 0; /* a lower number may be free again */
 }
 
 void map_record_change(struct manager *manager, struct map_record *record,
@@ -91,7 +91,10 @@ void map_record_change(struct manager *manager, struct map_record *record,
 	list_names(manager, record);
 }
 
-/* NAA and EUI-64 are numbers, which labels and arrays show in capitals, too; other identities are text. */
+/*
+ * NAA and EUI-64 WWIDs are hexadecimal, and labels and arrays may show them in upper case. Other
+ * WWIDs are text, and must match exactly.
+ */
 static bool is_wwid(const char *wwid, const char *text)
 {
 	if (strcasecmp(wwid, text) != 0)
@@ -125,7 +128,7 @@ bool map_record_is_system(const struct manager *manager, const struct map_record
 	return system_maps_have(manager->setup.system_maps, record->stored.wwid);
 }
 
-/* The WWID, with what a name cannot hold replaced. */
+/* Derives a map name from the WWID by replacing the characters that a name must not contain. */
 static void name_of_wwid(const char *wwid, char name[PLANE_NAME_MAX])
 {
 	size_t i;
@@ -142,7 +145,7 @@ static void name_of_wwid(const char *wwid, char name[PLANE_NAME_MAX])
 		name[0] = '-';
 }
 
-/* Somebody's file may name it: a map that was there before keeps its name. */
+/* A pre-existing map keeps its name, because configuration files may refer to it. */
 static bool keep_name(struct manager *manager, struct map_record *record)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
@@ -168,7 +171,7 @@ static void choose_name(struct manager *manager, struct map_record *record,
 		strcpy(name, known);
 		return;
 	}
-	/* The early daemon does not know which numbers other units have. */
+	/* The early-boot instance does not know which numbers other maps have. */
 	if (config->name_prefix[0] == '\0' || manager->setup.early) {
 		name_of_wwid(record->stored.wwid, name);
 		if (!map_name_taken(manager, name, record))

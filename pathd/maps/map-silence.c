@@ -3,10 +3,10 @@
 
 #include "base/array.h"
 
-#define DOUBLINGS_MAX 13       /* of 100 ms are more than any time that can be set */
-#define ROW_MAX 5              /* our limit: a path that is only bad was held back by then */
-#define SENDING_MS 10000       /* our limit: until a target has large writes */
-#define CALM_MS 60000          /* our limit: so long after the last one a silence is news */
+#define DOUBLINGS_MAX 13       /* 100 ms << 13 exceeds any configurable timeout */
+#define ROW_MAX 5              /* our limit: a merely faulty path is marginal by then */
+#define SENDING_MS 10000       /* our limit: time to transfer large writes to a target */
+#define CALM_MS 60000          /* our limit: quiet period before the timeout decreases */
 
 static bool began_at(uint64_t sent_ms, uint32_t timeout_ms, uint32_t later_ms, uint64_t now_ms)
 {
@@ -15,7 +15,9 @@ static bool began_at(uint64_t sent_ms, uint32_t timeout_ms, uint32_t later_ms, u
 	return since_ms >= timeout_ms / 2 && since_ms <= 2ULL * timeout_ms + later_ms;
 }
 
-/* Did the silence begin when the commands of the previous one were sent again, or up to @later_ms later? */
+/*
+ * Did the target stop responding when the previous commands were resent, or up to @later_ms later?
+ */
 static bool follows(const struct map_silence *silence, uint32_t timeout_ms, uint32_t later_ms,
 		    uint64_t now_ms)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Whose unit a map has. Every storage can tell its own units apart, but two may number them alike,
- * as those do that nobody has set up: only a designator that is unique in the world joins what their
- * targets show. Where there is none, the second unit has the WWID with a number of its target.
+ * Determines which array a map's LUN belongs to. An array's LUN identifiers are unique within that
+ * array, but two arrays can use the same ones, especially with default settings. Only a globally
+ * unique designator therefore joins paths from different arrays. Without one, the second LUN's map
+ * gets the WWID plus a suffix that is derived from its target name.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -17,7 +18,7 @@ const char *nexus_storage(const struct nexus *nexus)
 								       : nexus->target;
 }
 
-/* A record from before targets were kept belongs to who comes first. */
+/* An old record that has no stored targets belongs to the first target that presents its WWID. */
 static bool is_record_of(const struct manager *manager, const struct map_record *record,
 			 const struct nexus *nexus)
 {
@@ -41,11 +42,11 @@ bool map_is_of_storage(const struct map *map, const struct nexus *nexus)
 	return nexus_same_storage(list_first(&map->paths, struct path, in_map)->nexus, nexus);
 }
 
-/* ---- the map's own identity ---- */
+/* ---- WWID suffixes ---- */
 
-#define NUMBERS_MAX 256 /* our limit: so many storages that look the same are told apart */
+#define NUMBERS_MAX 256 /* our limit: arrays with the same WWID that can be distinguished */
 
-#define NUMBER_LENGTH 9 /* a minus and 8 digits */
+#define NUMBER_LENGTH 9 /* '-' and 8 hexadecimal digits */
 
 static bool is_number(const char *text)
 {
@@ -53,14 +54,17 @@ static bool is_number(const char *text)
 	       strspn(text + 1, "0123456789abcdef") == NUMBER_LENGTH - 1;
 }
 
-/* Behind the unit's own identity, which may go on with a minus and digits by itself. */
+/*
+ * Checks the suffix against the array's name, because a reported WWID can itself end in '-' and
+ * digits.
+ */
 static bool is_number_of(const char *text, const char *storage)
 {
 	return is_number(text) &&
 	       (uint32_t)strtoul(text + 1, NULL, 16) - (uint32_t)hash_text(storage) < NUMBERS_MAX;
 }
 
-/* Without the number; 0: it has none. */
+/* Returns the length of the WWID without its suffix, or 0 if it has no suffix. */
 static size_t shown_length(const struct map_record *record)
 {
 	const char *wwid = record->stored.wwid;
@@ -152,7 +156,7 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 
 	if (record ? may_use(manager, record, path) : path->dsm.unit.identity.worldwide)
 		return record;
-	/* Whoever had the one without a number may never have come back. */
+	/* The LUN that had the WWID without a suffix may never have returned. */
 	for (; node; node = hash_next(node)) {
 		record = container_of(node, struct map_record, by_shown);
 		if (is_numbered(record, wwid) && may_use(manager, record, path))
@@ -162,8 +166,9 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 }
 
 /*
- * Nothing is stored, but the plane has maps of before: of two that look the same the one with this unit's
- * disk is meant, on whichever session. The other one has somebody else's data.
+ * Finds the WWID of a pre-existing map that has no record. If two such maps have the same reported
+ * WWID, the right one contains this LUN's disk, on any session to the target. The other holds
+ * different data.
  */
 static bool find_kept(const struct manager *manager, const struct path *path, const char *shown,
 		      char wwid[STORE_WWID_SIZE])

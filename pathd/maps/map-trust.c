@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Who says that it is this unit? Every target can show any identity, and would get its part of the
- * writes. So a path joins a map only if its target authenticated as the others did. This is kept for
- * ever: it does not matter who comes first after a restart. A target that is known may have less than
- * before when no other path of the map has more: only an administrator can have taken it away.
- * With join = proven a new target must also show that it has the same unit, see map-mark.c.
+ * Decides whether a target is trusted to provide a path for a map. Any target can report any WWID,
+ * and would then receive a share of the writes. A path therefore joins a map only if its target
+ * authenticated like the map's other targets. The methods are stored permanently, so the order of
+ * logins after a restart does not matter.
+ *
+ * A known target may use a weaker method than before if no other path of the map uses a stronger
+ * one: only an administrator can have made that change. With join = proven, a new target must also
+ * pass the verification in map-mark.c.
  */
 #include <errno.h>
 #include <string.h>
@@ -25,7 +28,10 @@ bool map_record_knows(const struct map_record *record, const char *target_name)
 	return find_target(record, target_name) != NULL;
 }
 
-/* The strongest of the targets; false: none of them is iSCSI's. */
+/*
+ * Finds the strongest authentication among the record's targets. Returns false if none is an iSCSI
+ * target.
+ */
 static bool find_strongest(const struct map_record *record, enum store_auth *out)
 {
 	bool found = false;
@@ -56,7 +62,10 @@ static const char *auth_text(enum store_auth auth)
 	return "without CHAP";
 }
 
-/* A session that was taken over comes back without the secret of its maker, and so do its sisters. */
+/*
+ * Compares with the method of the next login: adopted sessions all reconnect without their
+ * creator's secret.
+ */
 static bool has_stronger(const struct map *map, const struct nexus *nexus)
 {
 	const struct path *path;
@@ -83,7 +92,10 @@ int map_record_admits(const struct map_record *record, const struct map *map,
 				 "%.100s is logged in to %s, and was %s when it showed map %s before",
 				 path->nexus->target, auth_text(auth), auth_text(known->auth),
 				 record->stored.name);
-	/* Whoever is first without: who comes with it later may be the true one, and nobody can tell. */
+	/*
+	 * If the first target had no CHAP, a later one with CHAP may be the genuine one. Do not mix
+	 * them.
+	 */
 	if (!known && (auth < strongest || (auth != STORE_AUTH_NONE && strongest == STORE_AUTH_NONE)))
 		return fault_set(fault, -EACCES,
 				 "%.100s is logged in to %s, the other targets of map %s are %s",
@@ -92,7 +104,7 @@ int map_record_admits(const struct map_record *record, const struct map *map,
 	return 0;
 }
 
-/* Ports of other transports are none that anybody could make. */
+/* Ports of other transports are not verified, because an attacker cannot simply create one. */
 bool map_record_doubts(const struct map_record *record, const struct config_map *config,
 		       const struct path *path)
 {
@@ -104,11 +116,14 @@ bool map_record_doubts(const struct map_record *record, const struct config_map 
 	for (size_t i = 0; i < record->target_count; i++)
 		if (config_same_storage(nexus->manager->setup.config, record->targets[i].target_name,
 					nexus->target))
-			return false; /* an administrator has said so */
+			return false; /* the administrator has declared them one array */
 	return true;
 }
 
-/* Many arrays have a name for each controller: told once, not for each of a thousand units. */
+/*
+ * Many arrays have a target name for each controller. Log this once for each target, not for each
+ * LUN.
+ */
 static void tell_another(const struct map *map, struct nexus *nexus)
 {
 	const struct nexus *other;
@@ -124,7 +139,10 @@ static void tell_another(const struct map *map, struct nexus *nexus)
 		    map->record->stored.name);
 }
 
-/* Sessions get CHAP one by one: it counts when all of the target's have it. */
+/*
+ * CHAP is enabled one session at a time. It is recorded only when all sessions to the target use
+ * it.
+ */
 static enum store_auth weakest(const struct map *map, const struct nexus *nexus)
 {
 	enum store_auth auth = nexus->auth.now;
@@ -148,7 +166,7 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 		return;
 	if (!target && record->target_count > 0) {
 		if (nexus->kind == NEXUS_SCSI)
-			return; /* whose map it is, is known */
+			return; /* the first target already identifies the array */
 		tell_another(map, nexus);
 	}
 	if (!target)
@@ -159,6 +177,6 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 	target->auth = auth;
 	put.map_target = *target;
 	manager_store(map->manager, &put, 1, NULL, NULL, NULL);
-	if (changed) /* others may have waited for that */
+	if (changed) /* paths that were rejected may be accepted now */
 		map_place_again(map->manager);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What people and programs see of maps; read without waiting for anything. */
+/* Descriptions of maps for the API and the status. These functions never block. */
 #include <errno.h>
 #include <json-c/json.h>
 
@@ -9,7 +9,7 @@
 
 #define SOCKET_PATH_MAX 384
 
-/* A plane without devices leaves "". */
+/* With a data plane that has no block devices, the name stays "". */
 const char *map_device(const struct map *map, char name[32])
 {
 	const struct manager *manager = map->manager;
@@ -20,13 +20,13 @@ const char *map_device(const struct map *map, char name[32])
 	return name;
 }
 
-/* Nobody can use one that was removed by command. */
+/* A map that was removed by a command cannot be used, so it is reported as new. */
 static enum manager_map_state state_of(const struct map *map)
 {
 	return map_is_removed(map) ? MANAGER_MAP_NEW : map->state;
 }
 
-/* ---- what a description has ---- */
+/* ---- parts of a description ---- */
 
 static const char *no_path_name(enum plane_no_path action)
 {
@@ -41,7 +41,7 @@ static const char *no_path_name(enum plane_no_path action)
 	return "fail";
 }
 
-/* Where its users find it: a socket of the engine, or a device of the kernel. */
+/* Adds how to open the map: the engine's NBD socket, or the kernel's device. */
 static void put_places(struct json_object *out, const struct map *map)
 {
 	const struct manager *manager = map->manager;
@@ -92,7 +92,7 @@ static void put_timers(struct json_object *out, const struct map *map)
 
 	put_number(out, "verify_interval_ms", config->verify_interval_ms);
 	put_number(out, "recovery_interval_ms", config->recovery_interval_ms);
-	if (map->manager->setup.plane_ops->map_device) /* the kernel repeats by rules of its own */
+	if (map->manager->setup.plane_ops->map_device) /* the kernel has its own retry rules */
 		return;
 	if (config->retry_count != CONFIG_RETRY_AUTO)
 		put_number(out, "retry_count", config->retry_count);
@@ -200,7 +200,7 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
 	return 0;
 }
 
-/* ---- for who decides ---- */
+/* ---- views for the status report ---- */
 
 static void visit_map(const struct map *map,
 		      void (*visit)(void *owner, const struct manager_map_view *view), void *owner)

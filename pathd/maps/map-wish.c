@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What a configuration file says of one map: it counts before what commands have set, which stays on
- * disk and counts again when the file says nothing more.
+ * Map settings from configuration files. They take precedence over settings made by commands, which
+ * remain stored and apply again when the file no longer sets them.
  */
 #include <errno.h>
 #include <string.h>
@@ -58,7 +58,10 @@ void map_record_settings(const struct map_record *record, struct store_map *out)
 	out->specified |= wish->specified;
 }
 
-/* Only once: the name stays with the unit, whoever gets its LUN later. */
+/*
+ * Returns the name configured for the path's target and LUN. It is applied only to a new map, and
+ * then stays with that WWID even if the LUN number is reused.
+ */
 static const char *name_at(const struct path *path)
 {
 	const struct wishes *wishes = path->nexus->manager->setup.config->wishes;
@@ -95,7 +98,9 @@ bool map_was_there(const struct manager *manager, const char *wwid)
 	return ops->map_found && ops->map_found(manager->plane, wwid, name);
 }
 
-/* A unit that was never seen has no record; none is made of one that is not to be used. */
+/*
+ * A new LUN has no record, and an excluded LUN never gets one. Look it up by its prospective WWID.
+ */
 bool map_excludes(const struct path *path)
 {
 	struct manager *manager = path->nexus->manager;

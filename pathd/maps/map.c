@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Maps: which paths belong together, how big the unit is, when a map ends. What changes is marked
- * and looked at once, at the end of the loop's turn: a thousand paths that fail together cost one
- * table each map, not one each path.
+ * The life cycle and state of maps. A change only marks its map as dirty, and each dirty map is
+ * reconciled once, at the end of the event loop iteration. If a thousand paths fail together, this
+ * costs one table for each map instead of one for each path.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -99,7 +99,7 @@ void map_show(struct map *map)
 	map->hidden = false;
 }
 
-/* ---- life ---- */
+/* ---- configuration, creation and destruction ---- */
 
 void path_config_from(const struct config_map *config, struct dsm_path_config *out)
 {
@@ -135,7 +135,7 @@ void map_read_config(struct map *map)
 		path_retime(path);
 }
 
-/* Who waits for the disk; the map may be gone by then. */
+/* Context for storing a new record. The map may be freed before the write completes. */
 struct record_change {
 	struct manager *manager;
 	uint32_t map_id;
@@ -151,7 +151,7 @@ static void on_recorded(void *owner, int code, const struct fault *fault)
 	manager_settle_soon(change->manager);
 	if (!map)
 		return;
-	if (code < 0) /* better served under a name that may change than not at all */
+	if (code < 0) /* publish anyway: a name that may change is better than no map */
 		log_line(LOG_LEVEL_ERROR, "map %s: its name is not kept: %s",
 			 map->record->stored.name, fault->text);
 	map->recorded = true;
@@ -215,7 +215,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		return NULL;
 	}
 	map->record->map = map;
-	map_read_config(map); /* with what a file says of this one */
+	map_read_config(map); /* again, now with the map's own configuration section */
 	list_append(&manager->maps, &map->node);
 	hash_put(&manager->maps_by_id, &map->by_id, hash_number(map->id));
 	map->recorded = true;
@@ -257,7 +257,7 @@ void map_free(struct map *map)
 	free(map);
 }
 
-/* ---- paths go ---- */
+/* ---- removing paths ---- */
 
 void map_remove_path(struct path *path)
 {
@@ -278,9 +278,8 @@ void map_remove_path(struct path *path)
 	map_touch(map);
 }
 
-/* ---- what the unit is ---- */
+/* ---- reprobing ---- */
 
-/* Units grow under one path first: ask the others again, then try this one again. */
 void map_ask_again(struct map *map)
 {
 	struct path *path;
@@ -296,9 +295,9 @@ void map_ask_again(struct map *map)
 	}
 }
 
-/* ---- the end of the loop's turn ---- */
+/* ---- reconciling at the end of the loop iteration ---- */
 
-/* A path that stands by does what its unit wants of it. */
+/* A standby path counts as healthy, because the target has chosen that state. */
 static bool is_in_order(const struct map *map)
 {
 	const struct path *path;
@@ -321,7 +320,7 @@ size_t map_disowned(const struct map *map)
 
 static enum manager_map_state judge(const struct map *map, size_t usable)
 {
-	/* One that is not open yet fails nobody. */
+	/* A map that is not published yet has no I/O to fail. */
 	if (map->refused || (usable == 0 && (!map->ever_usable || !map->published)))
 		return MANAGER_MAP_NEW;
 	if (usable == 0)
@@ -340,7 +339,7 @@ static const char *count_paths(struct map *map, size_t usable, char text[64])
 	return text;
 }
 
-/* A path has come or gone, and the map is as it was. */
+/* Updates the last event if the number of paths has changed, but the map's state has not. */
 static void count_again(struct map *map, size_t usable)
 {
 	char text[64];
@@ -393,8 +392,8 @@ static void follow_state(struct map *map)
 }
 
 /*
- * A path held back counts as the last resort when no other is left, and no more when one is; one that
- * stands by for its controller's sake looks whether the unit has come over.
+ * Notifies the paths whose state depends on the others. A marginal path is used only while no other
+ * path is usable. A path to a non-owning controller checks whether the LUN has moved to it.
  */
 static void tell_others(struct map *map)
 {

@@ -1,32 +1,42 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Units and the ways to them: nexuses, paths, maps, reservations. What their files call of each other,
- * and what others call of them, file by file. They call nothing of sessions/. All of it belongs to the
- * loop thread.
+ * Functions for LUNs, nexuses, paths, maps and reservations, grouped by source file. This code
+ * never calls into sessions/. All of it runs on the main event loop thread.
  */
 #pragma once
 
 #include "manager/internal.h"
 
 /* absent.c */
-/** Its state has changed. */
+/** Updates the list of missing sessions. Call when the state of @nexus has changed. */
 void nexus_follow_absence(struct nexus *nexus);
-/** It is not waited for any more. */
+/** Removes @nexus from the list of missing sessions. */
 void nexus_absence_end(struct nexus *nexus);
-/** Paths that the map lacks because their sessions have not been in since the daemon's start. */
+/**
+ * Counts the paths that the map lacks because their sessions have not logged in since pathd
+ * started.
+ */
 size_t map_count_absent(const struct map *map);
-/** May the unit come with a session whose units are not known yet? */
+/** Returns whether the LUN may still appear on a session that has not been scanned yet. */
 bool map_record_is_awaited(const struct manager *manager, const struct map_record *record);
-/** Which of its sessions are not in. */
+/**
+ * Fills @loss with the number of the map's sessions that are down, and details of the oldest
+ * outage.
+ */
 void map_fill_loss(const struct map *map, struct manager_loss *loss);
-/** The same of a map that is not there, as far as that is why. */
+/**
+ * Like map_fill_loss(), for a map that does not exist. Reports no sessions if they are not the
+ * cause.
+ */
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
 			  struct manager_loss *loss);
 
 /* gather.c */
-/** A unit waits for its turn: many are looked at. */
+/** Starts delaying new maps, because more paths are about to be probed. */
 void gather_begin(struct manager *manager);
-/** Shall this map not be published yet? It is touched when it shall. */
+/**
+ * Returns whether publishing @map must be delayed. If so, the map is touched when the delay ends.
+ */
 bool gather_holds(struct map *map);
 void gather_check(struct manager *manager);
 
@@ -35,155 +45,225 @@ struct map_no_path {
 	enum plane_no_path action;
 	uint32_t timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT */
 };
-/** As set for the map, else by @config, the options of its product. */
+/**
+ * Returns the no-path policy of a map: its own setting, or else that of @config, its product's
+ * options.
+ */
 struct map_no_path no_path_of(const struct manager *manager, const struct config_map *config,
 			      const struct map_record *record);
-/** When I/O that is held now begins to fail; 0: none is held, or for ever. */
+/**
+ * Returns the wall-clock time at which queued I/O fails; 0 if the map is not queueing or has no
+ * limit.
+ */
 uint64_t no_path_until_us(const struct map *map);
 /**
- * After a reload: where it shortens the wait of I/O that waits already, the new time begins now. The file
- * that said otherwise may be missing by mistake.
+ * Restarts the no-path timeout if a reload has shortened it while I/O is queued. The file with the
+ * longer timeout may be missing by mistake, so the I/O must not fail immediately.
  */
 void no_path_spare(struct map *map);
-/** Tell the plane, for a map that was there before the daemon and is not published. */
+/**
+ * Passes the no-path policy to the data plane, for a pre-existing map that is not published yet.
+ */
 void no_path_expect(struct manager *manager, const struct map_record *record);
 
 /* unit-record.c */
 int unit_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 void unit_records_free(struct manager *manager);
-/** NULL: nobody has attached or detached a unit there. */
+/** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
 struct unit_record *unit_record_find(struct manager *manager, const char *target, uint32_t lun);
-/** In memory; @is_stored: it is on disk, or on its way there. Returns 0 or -ENOMEM. */
+/**
+ * Creates or replaces a record in memory. Returns 0 or -ENOMEM.
+ * @is_stored: the record is in the state database, or is being written to it
+ */
 int unit_record_set(struct manager *manager, const struct store_unit *stored, bool is_stored);
-/** The map of a unit is forgotten: so is that the unit was detached. */
+/** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */
 void unit_records_forget(struct manager *manager, const struct map_record *map);
-/** Also on disk. */
+/** Deletes a record from memory and from the state database. */
 void unit_record_drop(struct manager *manager, struct unit_record *record);
-/** Shall the LUN that its target lists have a path? */
+/** Returns whether a LUN that the target reports should get a path. */
 bool unit_is_wanted(const struct nexus *nexus, uint64_t lun);
-/** The unit said who it is: may the path stay? One that was detached may not, another one in its place may. */
+/**
+ * Returns whether to keep a path after its probe has read the WWID. The path of a detached LUN is
+ * not kept. A record that belongs to a different WWID is deleted, and the session's default
+ * applies.
+ */
 bool unit_may_stay(const struct path *path);
-/** Its unit is the one that is meant there, where only the LUN was named. */
+/** Stores the WWID of @path in the record of its LUN, if the record has none yet. */
 void unit_record_learn(const struct path *path);
-/** The target has said that its LUNs may lead to other units: so may those of detached ones. */
+/**
+ * Marks the detached LUNs of the target for a WWID check. Call when the target reports a LUN
+ * change.
+ */
 void units_suspect(const struct nexus *nexus);
-/** Its target has no unit at this detached LUN: who comes there next may be another one. */
+/** Notes that the target does not present this detached LUN, so it may reuse the number. */
 void unit_record_miss(struct unit_record *record);
-/** The same of those that a list of its LUNs does not have. */
+/** Calls lun_record_set_missing() for each detached LUN of the target that is not in @luns. */
 void units_suspect_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
-/** Paths to those that are wanted there, whether the target lists them or not. */
+/** Creates paths for the attached LUNs of the target, whether or not REPORT LUNS lists them. */
 void units_find_wanted(struct nexus *nexus);
-/** The session ends for good: with the last one to its target ends what somebody had the kernel scan for. */
+/**
+ * Call when a session is removed. If it is the last one to its target, deletes the target's
+ * memory-only records, such as those of LUNs that were added by a sysfs scan.
+ */
 void units_leave(const struct nexus *nexus);
-/** From now on only wanted units have paths there, or all; those that have one are wanted. */
+/** Sets whether only attached LUNs get paths. LUNs that already have a path count as attached. */
 void nexus_want_only(struct nexus *nexus, bool only_wanted);
 
 /* unit-attach.c, unit-detach.c */
 void unit_attaches_free(struct manager *manager);
 void unit_detaches_free(struct manager *manager);
-/** Its unit is being detached, and has no map any more: nobody may open a new one. */
+/**
+ * Returns whether the path's LUN is being detached and has no map. No new map may be created for
+ * it.
+ */
 bool unit_is_leaving(const struct path *path);
 
-/* unit-disks.c: what others do to disks of the kernel's sessions */
-/** Where only wanted units have paths: whose disk is there is wanted, whose disk was deleted no more. */
+/* unit-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
+/**
+ * In manual scan mode, treats a new disk as an attach of its LUN, and a deleted disk as a detach.
+ */
 void units_follow_disks(struct nexus *nexus);
-/** Where all have: one whose map was removed and whose disk was deleted stays away until a disk is back, */
+/**
+ * In automatic scan mode, treats a LUN as detached if its map was removed and its disk was then
+ * deleted. This lasts until a disk reappears, or until luns_clear_deleted().
+ */
 void units_follow_removed(struct nexus *nexus);
-/** or until this, for a rescan or a login. */
+/**
+ * Lets the LUNs that luns_sync_removed() detached get paths again. Call for a rescan or a login.
+ */
 void units_forget_deleted(const struct nexus *nexus);
-/** The plane's execute; where only wanted units have paths it makes no disk for a list, nor one that was deleted. */
+/**
+ * Sends a command through the data plane. In manual scan mode, prevents the kernel from creating
+ * disks for REPORT LUNS, and from recreating a deleted disk.
+ */
 void unit_execute(struct manager *manager, struct plane_command *command);
-/** Has the kernel any disk of it, or need none be there to ask for a list of LUNs? */
+/** Returns whether REPORT LUNS can be sent without making the kernel create unwanted disks. */
 bool units_can_be_listed(const struct nexus *nexus);
-/** The disk of a LUN that has no path ends, unless somebody holds it. */
+/** Deletes the SCSI disk of a LUN that has no path, unless the disk is in use. */
 void unit_end_disk(struct nexus *nexus, uint64_t lun);
-/** Disks that are there though their units were detached: of a daemon that died, or of a scan. */
+/**
+ * Deletes unused disks of detached LUNs. A daemon that crashed, or a scan, can leave such disks.
+ */
 void units_end_unwanted(struct nexus *nexus);
-/** Where only wanted units have paths a disk is a wish, so there they end only once: when it first settles. */
+/**
+ * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
+ * only once, when an adopted session first finishes probing.
+ */
 void units_end_left_over(struct nexus *nexus);
-/** A question was answered: the disk that was made for it alone ends. @lun: NULL: of any */
+/** Deletes a disk that was created only for a pass-through query. @lun: NULL for all LUNs */
 void units_end_looked_at(struct nexus *nexus, const uint64_t *lun);
 
 /* ended-units.c */
-/** The unit that was here is over; @replaced: another one answers. Its path is gone already. */
+/**
+ * Schedules the deletion of a LUN's device in the data plane. Its path must have been freed.
+ * @replaced: a different logical unit now has this LUN, and is probed afterwards
+ */
 void unit_ended(struct nexus *nexus, uint64_t lun, bool replaced);
-/** Is what the plane has of it to end? */
+/** Returns whether the deletion of the LUN's device is scheduled. */
 bool unit_is_ending(const struct nexus *nexus, uint64_t lun);
 void units_end(struct manager *manager);
 void units_free(struct manager *manager);
 
 /* nexus.c */
-/** In the lists, not attached; @nexus is zeroed but its names. @wanted_id: 0: any. -ENOSPC: too many. */
+/**
+ * Initializes @nexus and adds it to the manager, not yet attached to the data plane. @nexus must be
+ * zeroed except for its names. Returns -ENOSPC if there are too many sessions.
+ * @wanted_id: the preferred session ID, or 0 for any
+ */
 int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind, uint32_t wanted_id,
 	       struct fault *fault);
-/** Its paths and tasks end; out of the lists. */
+/** Frees the paths and tasks of @nexus, and removes it from the manager. */
 void nexus_clear(struct nexus *nexus);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
-/** Somebody may want @id: who takes any gets it only when no other is left. */
+/** Reserves @id for a later request. Other sessions get it only if no other ID is free. */
 void nexus_promise_id(struct manager *manager, uint32_t id);
-/** It was there before: maps stay as they are until it has settled, or is given up for now. */
+/**
+ * Marks a pre-existing nexus as being adopted. Pre-existing maps are left unchanged until its LUNs
+ * are probed, or pathd stops waiting for it.
+ */
 void nexus_await(struct nexus *nexus);
-/** Nothing when it is not awaited. */
+/** Stops waiting for the adoption of @nexus. Does nothing if it is not being adopted. */
 void nexus_await_no_more(struct nexus *nexus);
 #define NEXUS_SUMMARY_SIZE 96
-/** Its paths in a few words. */
+/** Formats the session ID and the number of paths and usable paths. */
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
-/** The nexus is there: probe what is known of it, list its units. */
+/** Probes the known paths and scans for LUNs. Call when the nexus has connected. */
 void nexus_bring_up(struct nexus *nexus);
-/** It is gone: so are its paths, and what runs on it. */
+/** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
-/** List its units in @pause_ms, or sooner where that was asked for before. */
+/** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
-/** The same after scan-interval: not each target tells that it has new units. */
+/** Schedules a LUN scan after scan-interval, because not all targets announce new LUNs. */
 void nexus_scan_in_time(struct nexus *nexus);
-/** Does a command that names sessions mean this one? */
+/** Returns whether the session selector @which of a command matches @nexus. */
 bool nexus_selected(const struct nexus *nexus, const struct manager_which *which);
-/** The errors of such commands: -ENOENT; -EOPNOTSUPP, and why. */
+/**
+ * Set @fault for such commands: -ENOENT if no session matches, -EOPNOTSUPP if pathd cannot manage
+ * it.
+ */
 int nexus_none(struct fault *fault);
 int nexus_not_ours(const struct nexus *nexus, struct fault *fault);
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
-/** Has the bring-up ended? Then the state and the waiting commands follow. */
+/**
+ * If the scan and all probes have finished, marks the session as up and completes waiting commands.
+ */
 void nexus_settle(struct nexus *nexus);
 
 /* doubt.c */
-/** The plane sends nothing more to the units of this session's target. */
+/**
+ * Starts revalidating the LUNs of the session's target. Call when the data plane reports a LUN
+ * change.
+ * @doubts: the data plane's new revalidation generation; see plane.h
+ */
 void doubt_begin(struct nexus *nexus, uint64_t doubts);
-/** Its unit said that it is the same after all doubts up to this one, and so many inquiries had begun. */
+/**
+ * Records that the path's WWID was confirmed.
+ * @doubts: nexus->doubts when the commands were sent
+ * @inquiries: manager->inquiries when the commands were sent
+ */
 void path_trust(struct path *path, uint64_t doubts, uint64_t inquiries);
-/** At the end of a turn: ask all units who they are. */
+/** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
 void doubts_ask(struct manager *manager);
 /**
- * Ask a unit that hears when LUNs change. A REPORT LUNS ends that word for all units, so each comes
- * after this.
+ * Polls one LUN for a REPORTED LUNS DATA HAS CHANGED unit attention. Call this before each REPORT
+ * LUNS, because that command clears the unit attention for all LUNs.
  */
 void doubt_hear(struct nexus *nexus);
 /**
- * Ask all units soon. What one says while it is asked who it is mostly repeats what is known; but from
- * SPC-4 on targets tell a change once, to whichever unit, and that may have been it.
+ * Schedules another check of all LUNs. A unit attention during a WWID check usually repeats a known
+ * change. However, SPC-4 and later targets report a change only once, on any LUN, so it may be new.
  */
 void doubt_ask_again(struct nexus *nexus);
-/** The same again and again while the nexus is up. */
+/** Arms the timer that polls for LUN changes every nop-interval while the nexus is up. */
 void doubt_listen(struct nexus *nexus);
 
 /* scsi-port.c */
-/** One that the plane has; gone again when it has no units. Returns NULL when it cannot be. */
+/**
+ * Creates the nexus for a port that the data plane has found. Returns NULL on failure. The port is
+ * freed when it has no LUNs.
+ */
 struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_found *found);
 void scsi_port_free(struct scsi_port *port);
-/** Its units as the plane lists them. May free it. */
+/** Updates the paths from the data plane's list of the port's LUNs. May free @port. */
 void scsi_port_list(struct scsi_port *port);
-/** It has no units any more; frees it. The plane tells it again when it has units again. */
+/**
+ * Removes the paths of @port and frees it. The data plane reports it again when it has LUNs again.
+ */
 void scsi_port_end(struct scsi_port *port, const char *why);
 struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
 
-/* task.c: SCSI commands to units */
-#define PROBES_PER_NEXUS 8 /* our limit: a target's command window is small at first */
-#define CHECKS_PER_NEXUS 32 /* our limit: their questions fit into a command window of 128, */
-#define CHECKS_PER_SLOW_NEXUS 8 /* and these into one of 32 */
+/* task.c: SCSI commands that pathd itself sends */
+#define PROBES_PER_NEXUS 8 /* our limit: a target's command window starts small */
+#define CHECKS_PER_NEXUS 32 /* our limit: their commands fit a command window of 128 */
+#define CHECKS_PER_SLOW_NEXUS 8 /* our limit: their commands fit a command window of 32 */
 void task_scan(struct nexus *nexus);
 void task_probe(struct path *path);
 void task_check(struct path *path);
 void task_port_groups(struct map *map);
-/** The owner is gone; the task ends by itself without telling it. */
+/**
+ * Detaches a task from its owner. It makes no more callbacks, and is freed when its commands
+ * complete.
+ */
 void task_orphan(struct task *task);
 void tasks_free(struct manager *manager);
 
@@ -191,24 +271,36 @@ void tasks_free(struct manager *manager);
 struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault);
 void path_free(struct path *path);
 struct path *path_find(struct manager *manager, uint32_t path_id);
-/** NULL: none. */
+/** Returns the path to @lun, or NULL. */
 struct path *path_at(struct nexus *nexus, uint64_t lun);
-/** A unit that has no path yet: make one and bring it up. */
+/** Creates and probes a path for a LUN that has none. */
 void path_found(struct nexus *nexus, uint64_t lun);
-/** Feed the state machine and do what it asks. The path may be freed: true while it lives. */
+/**
+ * Passes @event to the path's state machine and executes its actions. Returns false if @path was
+ * freed.
+ */
 bool path_event(struct path *path, struct dsm_path_event *event);
-/** The bring-up ended; @events: mask of dsm_event_flag seen on the way. */
+/**
+ * Handles the result of a probe. @events: mask of the dsm_event_flag values seen during the probe
+ */
 void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *unit, uint32_t events,
 		   const struct fault *fault);
-/** @rule: NULL: GOOD. @other_unit: it did not say that it is the path's. */
+/**
+ * Handles the result of a path check.
+ * @rule: NULL for GOOD status
+ * @other_unit: the LUN did not confirm the identity that the path has recorded
+ */
 void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule,
 		   bool other_unit);
-/** Check it now, if it is in service. */
+/** Checks the path now, if it is in service. */
 void path_ask(struct path *path);
-/** Its timers follow another configuration. */
+/** Recomputes the path's timer after its configuration has changed. */
 void path_retime(struct path *path);
 void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
-/** An I/O or a check of ours ended so, and the path is kept or not as the rule says. */
+/**
+ * Applies the error rule that an I/O or a command of pathd has matched. Returns false if @path was
+ * freed.
+ */
 bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule, bool failed);
 void path_name(const struct path *path, char text[32]);
 enum manager_path_state path_state(const struct path *path);
@@ -216,7 +308,7 @@ enum policy_access path_access(const struct path *path);
 void path_note(struct path *path, const char *text);
 void path_start_probes(struct nexus *nexus);
 
-/** A standby port, or a reservation, may keep it from us at first. */
+/** The size can be unknown at first: a standby port or a reservation can block READ CAPACITY. */
 static inline bool path_knows_size(const struct path *path)
 {
 	return path->dsm.unit.geometry.capacity_blocks != 0;
@@ -228,55 +320,74 @@ static inline bool path_in_service(const struct path *path)
 	return dsm_path_in_service(&path->dsm) && path->attributes.mismatch == PATH_MISMATCH_NONE;
 }
 
-/** Verified and let in by the map's reservation, in an active port group: takes reads and writes. */
+/**
+ * Returns whether the path can handle reads and writes: it is verified, is in an active port group,
+ * and has a registered key if the map uses reservations.
+ */
 bool path_carries_io(const struct path *path);
 
-/* reservation.c: nothing of it does anything to a map that is not protected */
-/** Ought maps with these options to be protected? */
+/* reservation.c: has no effect on maps that do not use persistent reservations */
+/** Returns whether a map with these options should use persistent reservations. */
 bool reservation_wanted(const struct manager *manager, const struct config_map *config,
 			const struct map_record *record);
-/** Protect the map or not, as configured; tell the machine which paths are there. */
+/**
+ * Enables or disables reservations as configured, and updates the state machine's list of paths.
+ */
 void reservation_follow(struct map *map);
 void reservation_free(struct reservation *reservation);
-/** The path leaves its map. */
+/** Removes @path from its map's reservation. Call before the path leaves the map. */
 void reservation_forget_path(struct path *path);
-/** Something that a command met may be about keys. */
+/** Handles a command result that may indicate a change of the registered keys. */
 void reservation_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule);
-/** The same, met while a path was brought up. */
+/**
+ * Rereads the keys. Like reservation_on_rule(), for a result that a probe or port switch received.
+ */
 void reservation_suspect(struct map *map);
-/** Ought the map to be protected, and cannot: no key, or the unit has no reservations? */
+/**
+ * Returns why a map that should use reservations cannot (no key, or no support by the LUN), or
+ * NULL.
+ */
 const char *reservation_missing(const struct map *map);
-/** A conflict was met, and the keys are being looked at. */
+/** Returns whether the keys are being read after a reservation conflict. */
 bool reservation_checks(const struct map *map);
-/** Paths are being registered. */
+/** Returns whether keys are being registered on the map's paths. */
 bool reservation_joins(const struct map *map);
-/** Did another node take this one's keys away? @reservation: NULL: no. */
+/** Returns whether another node has preempted this node's keys. @reservation may be NULL. */
 bool reservation_is_fenced(const struct reservation *reservation);
-/** Why @map's reservation keeps this node out, and in which state that is; NULL: it does not. */
+/** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
 const char *reservation_obstacle(const struct map *map, enum dsm_reservation_state *state);
 void reservation_fill_table(const struct map *map, struct map_table *table);
-/** Not yet known of some map whether its paths may be used. */
+/** Returns whether any map has yet to determine if its reservation allows I/O. */
 bool reservations_pending(const struct manager *manager);
 
 /* scsi.c */
-/** The plane is closed. */
+/** Frees the outstanding pass-through commands. Call after the data plane is closed. */
 void scsi_passes_free(struct manager *manager);
-/** Is a question of somebody on its way, for which the kernel may have made this disk? */
+/**
+ * Returns whether a pass-through query is outstanding for which the kernel may have created this
+ * disk.
+ */
 bool scsi_looks_at(const struct nexus *nexus, uint64_t lun);
 
 /* map-place.c */
-/** Put a probed path into its map, made if there is none; the path may stay without. */
+/**
+ * Adds a probed path to its map, and creates the map if necessary. The path may remain without a
+ * map.
+ */
 void map_place_path(struct path *path);
-/** The map ends: nobody is taken for its unit any more. */
+/** Clears the duplicate-WWID warnings of other maps that refer to @map. Call when @map is freed. */
 void map_end_refusals(const struct map *map);
-/** Its session has logged in anew: the path leaves its map if that was with less than before. */
+/** Removes @path from its map if its session has logged in again with weaker authentication. */
 void map_doubt_path(struct path *path);
-/** It has ended, and its unit is not to be used: its paths look for another place. */
+/** Removes all paths from a map whose LUN is now excluded, and places them again. */
 void map_disband(struct map *map);
 void map_place_again(struct manager *manager);
-/** Those that wait for the map. */
+/** Places the paths that are waiting for @map. */
 void map_place_waiting(const struct map *map);
-/** In no map, and why; @hint: static, what can be done. */
+/**
+ * Reports why @path is in no map.
+ * @hint: suggested fix, a static string; NULL if this is intended and not shown in the status
+ */
 void map_refuse_path(struct path *path, const char *why, const char *hint);
 /** Removes a path from its map, and lets map_choose_lun() decide on it again. */
 void map_evict_path(struct path *path);
@@ -285,7 +396,7 @@ void map_evict_path(struct path *path);
 enum lun_choice {
 	LUN_USE,
 	LUN_SKIP,   /* it is a duplicate and was reported, or other LUNs must be probed first */
-	LUN_VERIFY, /* it is a duplicate that may join if mark_begin() finds the same logical unit */
+	LUN_VERIFY, /* it is a duplicate that may join if map_verify_lun_begin() confirms it */
 };
 extern const char duplicate_lun_hint[];
 /**
@@ -308,50 +419,66 @@ void nexus_clear_duplicates(struct nexus *nexus);
 
 /* map-mark.c */
 /**
- * The path shows the map's unit, but its target is new there: does it lead to the same one? The path waits,
- * and is placed again when that is known.
+ * Starts verifying with a probe key that @path, which reports the map's WWID on a new target or LUN
+ * number, reaches the same logical unit. The path is placed again when the result is known.
  */
 void mark_begin(struct map *map, struct path *path);
-extern const char mark_hint[]; /* what can be done where it does not */
-/** Nothing when there is none. */
+extern const char mark_hint[]; /* suggested fix if the verification fails */
+/** Stops the verification of @path and discards its result. Does nothing if there is none. */
 void mark_end(struct path *path);
 
 /* map-storage.c */
-/** The identity as every node sees it: without a number of its target. */
+/**
+ * Copies the WWID as the LUN reports it to every node: without the suffix that pathd may have
+ * added.
+ */
 void map_record_shown(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
-/** Make it known by what its unit shows, where its WWID is more than that. */
+/** Indexes the record by the reported WWID, if its stored WWID has a suffix. */
 void map_record_list_shown(struct manager *manager, struct map_record *record);
 void map_record_unlist_shown(struct manager *manager, struct map_record *record);
-/** Its target; of ports without a lasting name, the transport. */
+/**
+ * Returns the name that identifies the array: the target name, or the transport if that is not
+ * stable.
+ */
 const char *nexus_storage(const struct nexus *nexus);
-/** Are units that look the same on both one, though others in the world may look so, too? */
+/**
+ * Returns whether two nexuses reach the same array, so that a locally unique ID identifies a LUN.
+ */
 bool nexus_same_storage(const struct nexus *nexus, const struct nexus *other);
 bool map_is_of_storage(const struct map *map, const struct nexus *nexus);
-/** What is kept of the map that the path's unit had before. NULL: it had none. */
+/** Returns the unused record of the map that the path's LUN had before, or NULL. */
 struct map_record *map_record_for(struct manager *manager, const struct path *path);
-/** The WWID of a new map: the unit's, or where that is taken, with a number behind it. */
+/**
+ * Chooses the WWID of a new map: that of the LUN, with a numeric suffix if it is already in use.
+ */
 int map_identity_new(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
 		     struct fault *fault);
 /**
- * Does @identity mean this unit on every host? Of units that show the same one, each host has another
- * one without a number.
+ * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
+ * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.
  */
 bool map_record_is_meant(const struct manager *manager, const struct map_record *record,
 			 const char *identity);
-/** An order of units that is the same on all hosts, as strcmp(). */
+/** Compares the LUNs of two maps like strcmp(), in an order that is the same on all hosts. */
 int map_compare_units(const struct map *map, const struct map *other);
 
 /* map-trust.c */
-/** May the path's target show the unit? @map: of the record; NULL: none is there. -EACCES: see @fault. */
+/**
+ * Checks that the authentication of the path's target is acceptable for the map. Returns 0 or
+ * -EACCES.
+ * @map: the map of @record, or NULL if it does not exist
+ */
 int map_record_admits(const struct map_record *record, const struct map *map,
 		      const struct config_map *config, const struct path *path,
 		      struct fault *fault);
-/** Must it be seen first that the path's target has the same unit? */
+/** Returns whether the path's target must be verified with a probe key before the path may join. */
 bool map_record_doubts(const struct map_record *record, const struct config_map *config,
 		       const struct path *path);
-/** A target has shown the map's unit: kept for ever. */
+/**
+ * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
+ */
 void map_remember_target(struct map *map, struct nexus *nexus);
-/** Has this target shown the map's unit? */
+/** Returns whether this target has ever presented the map's LUN. */
 bool map_record_knows(const struct map_record *record, const char *target_name);
 
 /* refusal.c */
@@ -361,50 +488,54 @@ bool map_record_knows(const struct map_record *record, const char *target_name);
  */
 void refusal_keep(struct manager *manager, struct refusal **refusal, enum event event,
 		  const char *noun, const char *name, const char *reason, const char *hint);
-/** What it is about has another name; NULL: nothing. */
+/** Changes the name of the object that the entry refers to. @refusal may be NULL. */
 void refusal_rename(struct refusal *refusal, const char *noun, const char *name);
-/** Nothing when there is none. */
+/** Removes the entry from the status and frees it. Does nothing if *@refusal is NULL. */
 void refusal_end(struct refusal **refusal);
 
 /* map-complaints.c */
-/** A command to its unit has ended so. */
+/** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
 void map_hear_complaint(struct map *map, const struct dsm_rule *rule);
-/** The map has another name. */
+/** Updates the status entries of the map's alerts after a rename. */
 void map_rename_complaints(struct map *map);
 void map_end_complaints(struct map *map);
 
 /* map.c */
-/** A map of the unit that the path shows, which has none. NULL: see @fault. */
+/**
+ * Creates a map for the path's LUN, which has none yet. Returns NULL and sets @fault on failure.
+ */
 struct map *map_new(const struct path *path, struct fault *fault);
-/** Units grow under one path first: ask the others again, then try this one again. */
+/** Probes all paths of the map again, for example because one path has seen a new size first. */
 void map_ask_again(struct map *map);
 void map_remove_path(struct path *path);
-/** One that was removed by command is published again. */
+/** Lets a map that was removed by a command be published again. */
 void map_show(struct map *map);
-void map_touch(struct map *map); /* its table must be looked at again */
-/** Which is not touched any more; NULL: there is none. */
+void map_touch(struct map *map); /* schedules map_reconcile() */
+/** Removes the next map from the dirty list and returns it, or NULL if the list is empty. */
 struct map *maps_next_touched(struct manager *manager);
 /**
- * Its table, and all that follows from what has happened. May free it. @may_open: it may be made, where the
- * plane does not have it yet. Publishing may touch maps again (a marginal path comes in): bounded by their
- * changes of state.
+ * Recomputes the map's table and state, and publishes the table. May free @map.
+ * @may_open: the map may be created in the data plane if it does not exist there yet
+ *
+ * This can touch maps again, for example when a marginal path is enabled. The number of their state
+ * changes bounds the repetitions.
  */
 void map_reconcile(struct map *map, bool may_open);
 struct map *map_by_id(struct manager *manager, uint32_t map_id);
-/** One of its paths; NULL: it has no such path. */
+/** Returns the map's path with this ID, or NULL. */
 struct path *map_path(const struct map *map, uint32_t path_id);
-/** Does one of its paths lead to this target? */
+/** Returns whether the map has a path to this target. */
 bool map_has_target(const struct map *map, const char *target_name);
-/** What the kernel calls it, in @name; "" while it has none. */
+/** Writes the map's kernel device name to @name and returns it; "" if the map has no device. */
 const char *map_device(const struct map *map, char name[32]);
 struct map *map_find(struct manager *manager, const char *name);
 void map_free(struct map *map);
 void map_note(struct map *map, const char *text);
 size_t map_usable(const struct map *map, const struct path *but);
-/** Paths to controllers that are there, but do not own the unit. */
+/** Counts the paths to controllers that are connected, but do not own the LUN. */
 size_t map_disowned(const struct map *map);
 void map_read_config(struct map *map);
-/** What config_map says about paths. */
+/** Converts the path options of @config to a configuration for the path state machine. */
 void path_config_from(const struct config_map *config, struct dsm_path_config *out);
 /** Counts the paths for which path_in_service() is true, in constant time. */
 size_t map_in_service(const struct map *map);
@@ -424,76 +555,95 @@ void map_attributes_on_probe(struct path *path, bool changed, bool was_verified)
 void map_attributes_on_check(struct path *path);
 
 /* map-commands.c */
-/** No path is left, and no user as far as is known. The map may be freed. */
+/** Removes a map that has no paths and no known users. May free @map. */
 void map_retire(struct map *map);
-/** Out of the plane, for a logout that waits for it; map_show() brings it back. */
+/** Removes the map from the data plane before a logout. map_unhide() reverts this. */
 void map_leave(struct map *map);
-/** The plane was asked to end it: it refuses, or has done it. */
-void map_on_kept(struct map *map, struct fault *fault); /* @fault gets the map's name */
-/** As manager_map_rename(), whatever a file says. */
+/** Callbacks for a map removal: the data plane has refused it, or has completed it. */
+void map_on_kept(struct map *map, struct fault *fault); /* prefixes @fault with the name */
+/** Like manager_map_rename(), but also if a configuration file sets the name. */
 int map_rename(struct map *map, const char *name, const struct manager_reply *reply, struct fault *fault);
 void map_on_gone(struct map *map);
-/** The plane cannot make it as published. */
+/** The data plane cannot load the published table; or it now has, if @fault->code is 0. */
 void map_on_trouble(struct map *map, const struct fault *fault);
-/** Somebody uses its unit beside it; ->code 0: no more. */
+/** The map's LUN is also in use outside the map; or it no longer is, if @fault->code is 0. */
 void map_on_shared(struct map *map, const struct fault *fault);
 
 /* map-device.c */
-/** By its name, and with a path that carries I/O. */
+/** Returns whether the map can be opened by its name and has a usable path. */
 bool map_can_be_opened(const struct map *map);
-/** The map is new, or has another name: somebody may wait until it can be opened. */
+/** Tracks a new or renamed map, or one with a new path, until its device is ready. */
 void map_await_device(struct map *map);
-/** One of those that count, which has a usable path, and cannot be opened yet; NULL: there is none. */
+/**
+ * Returns a map that has a usable path, cannot be opened yet and matches @counts; NULL if there is
+ * none.
+ */
 const struct map *map_without_device(struct manager *manager,
 				     bool (*counts)(const void *owner, const struct map *map),
 				     const void *owner);
-/** Answer commands again in a moment; false: no memory. */
+/**
+ * Schedules another check of the commands that wait for devices. Returns false if out of memory.
+ */
 bool map_devices_look_again(struct manager *manager);
 
-/* known.c: maps that are made at boot */
-/** Reads their file, and has the plane keep others from their disks. Blocks. */
+/* known.c: maps that are created early at boot */
+/** Reads the list of boot maps, and has the data plane claim their disks. Blocks. */
 int known_load(struct manager *manager, struct fault *fault);
 void known_free(struct manager *manager);
-/** After each change of the map. */
+/** Updates the map's entry in the list. Call after each change of the map. */
 void known_follow(const struct map *map);
-/** The unit is not pathd's any more. */
+/** Removes a LUN that pathd no longer manages from the list. */
 void known_forget(struct manager *manager, const char *wwid);
-/** The name of its map; NULL: the unit is not known. "": it has none yet. */
+/** Returns the map name for @wwid: "" if it has none yet, NULL if the WWID is not in the list. */
 const char *known_name(const struct manager *manager, const char *wwid);
-/** This is the early daemon, and the unit is left to the next one. */
+/**
+ * Returns whether this is the early-boot instance, and it must leave the LUN to the main daemon.
+ */
 bool known_defers(const struct path *path);
 
 /* map-views.c */
-/** By command: its paths stay, and bring it back when they are found again. */
+/**
+ * Returns whether a command has removed the map. Its paths remain; a rescan or login restores it.
+ */
 bool map_is_removed(const struct map *map);
 bool map_has_no_path(const struct map *map);
 
 /* map-wish.c */
-/** There is another configuration, */
+/** Links all records to their sections in a newly loaded configuration. */
 void map_records_read_wishes(struct manager *manager);
-/** or the record is new. */
+/** Links a record to its section in the current configuration. */
 void map_record_read_wish(struct manager *manager, struct map_record *record);
-/** What counts for the map: a file's word before that of commands. */
+/** Returns the map's effective settings. Configuration files take precedence over commands. */
 void map_record_settings(const struct map_record *record, struct store_map *out);
-/** A new map has the name that a file gives it, or its first path; false: none does, or another map has it. */
+/**
+ * Gives a new map the name that is configured for its WWID, or for the target and LUN of @path.
+ * Returns false if there is no such name, or another map has it.
+ */
 bool map_record_take_name(const struct path *path, struct map_record *record);
-/** Does a file say that no map is made of the unit? */
+/** Returns whether a configuration file excludes the LUN from getting a map. */
 bool map_record_excluded(const struct map_record *record);
-/** An earlier daemon left it in the kernel, and this one has not taken it over yet. */
+/** Returns whether the kernel has a pre-existing map with this WWID that is not adopted yet. */
 bool map_was_there(const struct manager *manager, const char *wwid);
 /**
- * Is there none to be made of the unit that the path shows? One that was there goes on: somebody may have it
- * open, and a reload ends it when it can.
+ * Returns whether the configuration forbids a map for the path's LUN. A pre-existing map is exempt,
+ * because it may be open; a reload removes it when that is possible.
  */
 bool map_excludes(const struct path *path);
-/** May a command give it this name? -EPERM: a file says another one. */
+/**
+ * Checks that a command may set this name. Returns -EPERM if a configuration file sets another one.
+ */
 int map_record_may_name(const struct map_record *record, const char *name, struct fault *fault);
-/** May a command set these? @fields: mask of store_map_field. -EPERM: a file says @what they are. */
+/**
+ * Checks that a command may change these settings. Returns -EPERM if a configuration file sets
+ * them.
+ * @fields: mask of store_map_field
+ * @what: their name, for the error message
+ */
 int map_record_may_set(const struct map_record *record, unsigned int fields, const char *what,
 		       struct fault *fault);
 
 /* map-plan.c */
-/** As set for the map, else as pathd.conf says. */
+/** Returns the map's own failback setting, or else that of pathd.conf. */
 enum policy_failback map_failback(const struct map *map);
 void map_fill_unit(const struct map *map, struct plane_unit *unit);
 void map_plan(struct map *map);
@@ -502,35 +652,38 @@ bool map_asymmetric(const struct map *map);
 void map_choose_policy(struct map *map);
 
 /* reservation-fences.c */
-/** In memory only, in the place of the one of the same victim. Returns 0 or -ENOMEM. */
+/** Adds a fence in memory only, replacing any fence of the same key. Returns 0 or -ENOMEM. */
 int map_record_add_fence(struct map_record *record, const struct store_fence *stored);
-/** The fence that keeps this node out; NULL: none is known. */
+/** Returns the record of the fence that a peer has applied to this node, or NULL. */
 const struct store_fence *reservation_suffered(const struct reservation *reservation);
 
 /* map-record.c */
-/** The system itself is on it; see state/system-maps.h. */
+/** Returns whether the running system depends on the map; see state/system-maps.h. */
 bool map_record_is_system(const struct manager *manager, const struct map_record *record);
 int map_records_load(struct manager *manager, const struct store_image *image,
 		     struct fault *fault);
 void map_records_free(struct manager *manager);
-/** So that a unit can find it. */
+/** Adds the record to the manager's list and hash tables. */
 void map_record_list(struct manager *manager, struct map_record *record);
-/** No unit finds it any more; no map may use it. */
+/** Removes the record from the manager's list and hash tables. No map may be using it. */
 void map_record_unlist(struct manager *manager, struct map_record *record);
 void map_record_free(struct map_record *record);
 struct map_record *map_record_find(struct manager *manager, const char *wwid);
-/** @name: name, alias or WWID */
+/** Returns whether @name is the record's name, alias, WWID or /dev/mapper path. */
 bool map_record_is_called(const struct map_record *record, const char *name);
-/** The one that is called so; NULL: none is. */
+/** Returns the record for which map_record_matches_name() is true, or NULL. */
 struct map_record *map_record_called(struct manager *manager, const char *name);
-/** A record for a new unit: name chosen, not yet stored. NULL: see @fault. */
+/**
+ * Creates and names the record of a new LUN, without storing it. Returns NULL and sets @fault on
+ * failure.
+ */
 struct map_record *map_record_new(const struct path *path, const struct config_map *config,
 				  struct fault *fault);
-/** In memory only. NULL: there is none. */
+/** Adds the target of @nexus in memory only. Returns NULL if out of memory. */
 struct store_map_target *map_record_add_target(struct map_record *record,
 					       const struct nexus *nexus);
 bool map_name_taken(struct manager *manager, const char *name, const struct map_record *but);
-/** Another name, alias and settings. */
+/** Replaces the record's name, alias and settings in memory. */
 void map_record_change(struct manager *manager, struct map_record *record,
 		       const struct store_map *stored);
 const struct store_path *map_record_path(const struct map_record *record,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A nexus: what sessions have in common with the ports of other transports. It is attached or not,
- * its units are listed, and their paths are brought up.
+ * The code that iSCSI sessions share with the ports of other transports: session IDs, state, LUN
+ * scans, and bringing paths up and down.
  */
 #include "left-out.h"
 
@@ -35,8 +35,10 @@ void nexus_promise_id(struct manager *manager, uint32_t id)
 }
 
 /*
- * @wanted: people write numbers down, so a session has the one of before the restart; not one that
- * another had since, as what is said of that may still be on its way. 0: any
+ * Chooses a session ID. Administrators note these IDs, so a session keeps the one that it had
+ * before a restart. An ID that another session has used since is not granted, because events for
+ * that session may still be in flight.
+ * @wanted: the preferred ID, or 0 for any
  */
 static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, struct fault *fault)
 {
@@ -60,7 +62,7 @@ static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, str
 			 PLANE_SESSIONS_MAX - 1);
 }
 
-/* ---- life ---- */
+/* ---- creation, destruction and state ---- */
 
 int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kind, uint32_t wanted_id,
 	       struct fault *fault)
@@ -134,7 +136,10 @@ void nexus_clear(struct nexus *nexus)
 	list_remove(&nexus->settled);
 	if (nexus->id != 0)
 		nexus->manager->by_id[nexus->id] = NULL;
-	/* No plane has had it, so nothing about it is on its way: the next attempt may have its number. */
+	/*
+	 * The data plane never had this session, so no events are in flight and its ID can be
+	 * reused.
+	 */
 	if (nexus->kind == NEXUS_ISCSI && !nexus->reached)
 		set_among(nexus->manager->ids_used, nexus->id, false);
 	list_remove(&nexus->node);
@@ -168,7 +173,7 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
 		    why);
 }
 
-/* ---- listing its units again ---- */
+/* ---- rescans ---- */
 
 static int on_rescan_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
@@ -196,7 +201,10 @@ void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
 	timer_set_earlier(nexus->rescan_timer, at_ms);
 }
 
-/* Many sessions log in at once; their targets are not to be asked at once for ever. */
+/*
+ * Staggers the interval by session ID, so that sessions that log in together do not always scan
+ * together.
+ */
 void nexus_scan_in_time(struct nexus *nexus)
 {
 	const uint32_t interval_ms = nexus->manager->setup.config->session.scan_interval_ms;
@@ -205,7 +213,7 @@ void nexus_scan_in_time(struct nexus *nexus)
 		nexus_scan_later(nexus, interval_ms - interval_ms / 64 * (nexus->id % 16));
 }
 
-/* ---- bring-up ---- */
+/* ---- connecting and disconnecting ---- */
 
 void nexus_bring_up(struct nexus *nexus)
 {
@@ -217,7 +225,7 @@ void nexus_bring_up(struct nexus *nexus)
 	nexus->scan_again = false;
 	nexus->mute = false;
 	nexus_set_state(nexus, MANAGER_SESSION_PROBING, NULL);
-	/* Known units need not wait for the list: they are probed beside it. */
+	/* Probe the known paths in parallel with the scan, instead of waiting for it. */
 	list_for_each_safe(path, after, &nexus->paths, node) {
 		struct dsm_path_event event = {
 			.kind = DSM_PATH_NEXUS_UP,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What I/O of a map does while no path is usable, and until when. */
+/* The no-path policy: whether a map queues I/O while it has no usable path, and for how long. */
 #include "base/array.h"
 #include "manager/timer.h"
 #include "maps.h"
 
-#define SPARED_MAX_MS UINT64_C(0x7fffffff) /* with the longest timeout it fits its field */
+#define SPARED_MAX_MS UINT64_C(0x7fffffff) /* plus the longest timeout, this fits 32 bits */
 
 struct map_no_path no_path_of(const struct manager *manager, const struct config_map *config,
 			      const struct map_record *record)
@@ -19,7 +19,9 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 		no_path = (struct map_no_path){ settings.no_path, settings.no_path_timeout_ms };
 	if (no_path.action != PLANE_NO_PATH_TIMEOUT || no_path.timeout_ms != CONFIG_NO_PATH_AUTO)
 		return no_path;
-	/* An error there ends the machine; a wait ends with the outage. */
+	/*
+	 * An I/O error on a system map would bring down the host, whereas queued I/O resumes later.
+	 */
 	if (map_record_is_system(manager, record))
 		no_path.action = PLANE_NO_PATH_QUEUE;
 	no_path.timeout_ms = reservation_wanted(manager, config, record) ? PLANE_HOLD_PROTECTED_MS
@@ -27,7 +29,7 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 	return no_path;
 }
 
-/* Its unit is not known yet, so what [device] sections say of it does not count. */
+/* The LUN's product is not known yet, so [device] sections do not apply. */
 void no_path_expect(struct manager *manager, const struct map_record *record)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;

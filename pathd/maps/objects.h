@@ -29,7 +29,7 @@ struct wish;
 
 /* ---- nexuses ---- */
 
-/** How a target writes LUNs above 255; see lun-form.c. */
+/** How a target encodes LUNs above 255; see lun-form.c. */
 enum lun_form {
 	LUN_FORM_UNKNOWN,
 	LUN_FORM_FLAT,
@@ -37,95 +37,99 @@ enum lun_form {
 };
 
 enum nexus_kind {
-	NEXUS_ISCSI, /* a struct session: we log in */
-	NEXUS_SCSI,  /* a struct scsi_port: the kernel's */
+	NEXUS_ISCSI, /* a struct session: pathd logs in */
+	NEXUS_SCSI,  /* a struct scsi_port: another transport, managed by the kernel */
 };
 
-/** What its target lists and has no path. */
+/** LUNs that the target of a nexus reports, but that have no path. */
 struct left_out {
-	struct list units;   /* no disks for us; see left-out.c */
-	unsigned int looks;  /* of these are being asked whether they are now */
-	uint32_t unwanted;   /* nobody has attached them, or somebody has detached them */
-	uint32_t beyond;     /* more LUNs than a session can have */
-	uint32_t unknown;    /* addressed in an unknown way */
+	struct list units;   /* LUNs that are not usable disks; see left-out.c */
+	unsigned int looks;  /* INQUIRY commands outstanding to those LUNs */
+	uint32_t unwanted;   /* LUNs that are not attached, or were detached */
+	uint32_t beyond;     /* LUNs beyond the limit for one session */
+	uint32_t unknown;    /* LUNs with an unknown addressing method */
 };
 
-/** How its target was authenticated. */
+/** The authentication method of a nexus. */
 struct nexus_auth {
-	bool known;           /* false: it has not been logged in to, or nobody logs in there */
-	enum store_auth now;  /* one that was taken over has that of its maker */
-	enum store_auth next; /* of its next login, which fails without */
+	bool known;           /* false: no login yet, or the transport has no login */
+	enum store_auth now;  /* of the current login, even if it was adopted */
+	enum store_auth next; /* required for the next login */
 };
 
-/** The checks of a nexus take turns; see task-check.c. */
+/** Limits the number of concurrent path checks on a nexus; see task-check.c. */
 struct check_line {
 	struct list waiting;     /* struct task */
-	unsigned int out;        /* their questions are with the plane */
-	unsigned int narrowed;   /* so many fewer may be out: one more for a late answer, one less for a prompt one */
-	unsigned int unanswered; /* in a row; so many more may be out, or a silent port took minutes to tell */
+	unsigned int out;        /* checks whose commands are outstanding */
+	unsigned int narrowed;   /* lowers the limit: +1 for a slow response, -1 for a fast one */
+	/*
+	 * Consecutive timeouts. They raise the limit, or checking all paths of an unresponsive port
+	 * would take minutes.
+	 */
+	unsigned int unanswered;
 };
 
-/** One I_T nexus: what its paths and the commands to its units need, whatever carries it. */
+/** An I_T nexus: the transport-independent state that its paths and commands need. */
 struct nexus {
 	struct list node; /* in manager->nexuses */
 	struct manager *manager;
 	enum nexus_kind kind;
-	uint32_t id;            /* the number of the session, for people and the plane */
-	uint32_t number;        /* of this attachment, see plane.h; 0: not attached */
+	uint32_t id;            /* session ID, for users and the data plane */
+	uint32_t number;        /* attachment number, see plane.h; 0: not connected */
 	const char *transport;  /* "iscsi", … */
-	const char *target;     /* name of the target, or of the port; one text for all of a target */
-	const char *portal;     /* as asked; "" where there is none */
-	const char *interface;  /* of this host, that its connection leaves by; "": none, or not known */
-	const struct iscsi_address *address; /* what stored settings of its paths name, too */
-	const char *initiator;               /* with ->isid; NULL: the port has no such names */
+	const char *target;     /* target or port name; its nexuses share the pointer */
+	const char *portal;     /* as requested; "" if there is none */
+	const char *interface;  /* outgoing network interface; "": none or unknown */
+	const struct iscsi_address *address; /* with ->target, the key of stored path settings */
+	const char *initiator;               /* NULL, like ->isid, if the transport has none */
 	const struct iscsi_isid *isid;
 	struct nexus_auth auth;
 	enum manager_session_state state;
 	uint64_t since_us;
-	uint64_t lost_us;   /* CLOCK_REALTIME: it is not in since then; 0: it is, or no login has ended */
-	bool refused;       /* valid with ->lost_us: the target answers, and does not let it in */
-	bool known;         /* its units were listed and looked at once */
-	struct list absent; /* in manager->absent_nexuses: it is not in and not known; or by itself */
-	bool wanted;   /* false: it is to end */
-	bool awaited;  /* somebody has been there, or it was named: it is missed while it is away */
-	bool reached;  /* it was attached before, by us or before us */
-	bool told;     /* that its target shows units of other targets */
-	bool adopting; /* it was there before, and is not settled yet */
-	bool needed;   /* stays while all others log out; valid inside logout.c */
+	uint64_t lost_us;   /* CLOCK_REALTIME: down since; 0: up, or no login has finished yet */
+	bool refused;       /* valid with ->lost_us: the target responds, but rejects the login */
+	bool known;         /* its LUNs have been scanned and probed at least once */
+	struct list absent; /* in manager->absent_nexuses while it is down and not ->known */
+	bool wanted;   /* false: it is to be logged out */
+	bool awaited;  /* it has worked before or was named explicitly: report it if it is down */
+	bool reached;  /* it has been connected, by this daemon or before it started */
+	bool told;     /* it was logged that its target shares LUNs with other targets */
+	bool adopting; /* it existed before pathd started, and its adoption is not complete */
+	bool needed;   /* exempt from a logout of all sessions; valid inside logout.c */
 	struct list paths;
 	struct hash paths_by_lun;
-	struct list waiting; /* paths that wait for a place among the probes */
+	struct list waiting; /* paths that wait for a free probe slot */
 	struct list skipped; /* paths whose LUN number keeps them out of a map; see map-lun.c */
-	struct list settled; /* in manager->settled_nexuses: all its units are known, news of this turn */
+	struct list settled; /* in manager->settled_nexuses: probing finished in this iteration */
 	unsigned int probes_running;
 	struct check_line checks;
-	struct check_line rechecks; /* of paths that have failed for want of an answer */
-	uint64_t doubts; /* of its target, as the plane told last; see plane.h */
-	bool doubted;    /* its paths are to be asked at the end of this turn, */
-	bool ask_again;  /* and once more when the listen timer fires */
-	bool mute;       /* LUN 0 is no unit that hears of changes */
-	uint32_t asked;  /* the path that was asked last in its place */
-	sd_event_source *listen_timer; /* made when first needed */
-	bool scanned;        /* its units were listed on this attachment, or could not be */
-	bool listed;         /* they were */
-	bool only_wanted;    /* of its units only those have paths that somebody attached */
-	bool has_old_disks;  /* it was there before this daemon, and has not settled since */
+	struct check_line rechecks; /* for paths that have failed with a timeout */
+	uint64_t doubts; /* latest revalidation generation of its target; see plane.h */
+	bool doubted;    /* revalidate its paths at the end of this loop iteration */
+	bool ask_again;  /* check all its paths again when ->poll_timer fires */
+	bool mute;       /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
+	uint32_t asked;  /* ID of the path that was last polled instead of LUN 0 */
+	sd_event_source *listen_timer; /* created on first use */
+	bool scanned;        /* a LUN scan has finished on this connection, perhaps with an error */
+	bool listed;         /* a LUN scan has succeeded on this connection */
+	bool only_wanted;    /* manual scan mode: only attached LUNs get paths */
+	bool has_old_disks;  /* it was adopted, and has not finished probing since */
 	bool scan_again;
 	enum lun_form lun_form;
 	struct left_out left_out;
-	uint16_t lun_room;   /* for so many LUNs the target is asked; grows with what it has */
-	uint32_t search_ms;  /* pause before the next look for a unit that was lost; 0: none was */
-	struct task *scan;   /* runs; or NULL */
-	sd_event_source *rescan_timer; /* made when first needed */
+	uint16_t lun_room;   /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
+	uint32_t search_ms;  /* delay of the next scan for a vanished LUN; 0: none has vanished */
+	struct task *scan;   /* the running scan, or NULL */
+	sd_event_source *rescan_timer; /* created on first use */
 	struct command *rescan_command;
 };
 
-/** A target port of another transport: its units are there, nobody logs in. */
+/** A target port of a transport other than iSCSI. Its LUNs are available without a login. */
 struct scsi_port {
 	struct nexus nexus;
 	char transport[16];
 	char name[64];
-	struct iscsi_address address; /* what settings of its paths are kept by: the transport */
+	struct iscsi_address address; /* key of stored path settings: the transport name */
 };
 
 /* ---- paths and maps ---- */
@@ -160,91 +164,97 @@ struct path_attributes {
 struct path {
 	struct list node;   /* in nexus->paths */
 	struct hash_node by_lun;
-	struct list in_line; /* in nexus->waiting; by itself when it does not wait */
-	struct list in_map; /* in map->paths; by itself when map is NULL */
+	struct list in_line; /* in nexus->waiting, or unlinked */
+	struct list in_map; /* in map->paths; unlinked if ->map is NULL */
 	struct list skipped; /* in nexus->skipped, or unlinked */
-	struct list probed; /* in manager->probed_paths: news of this turn */
+	struct list probed; /* in manager->probed_paths: probed in this loop iteration */
 	struct nexus *nexus;
 	struct map *map; /* NULL: not yet probed, not claimed or refused */
 	uint32_t id;
-	uint32_t admission; /* see struct plane_path */
-	uint64_t doubts;    /* likewise */
-	uint64_t inquiries; /* of the manager's, up to this one its unit has answered who it is */
+	uint32_t admission; /* incremented when the path is enabled again; see struct plane_path */
+	uint64_t doubts;    /* the revalidation generation for which its WWID was confirmed */
+	uint64_t inquiries; /* the value of manager->inquiries for which its WWID was confirmed */
 	uint64_t duplicate_inquiry; /* manager->inquiries when it first looked like a duplicate LUN, or 0 */
 	uint32_t same_lu_map_id; /* duplicate LUN: it was verified to be this map's logical unit; or 0 */
-	bool registered;    /* its map's reservation lets it carry I/O; false in maps without one */
-	uint32_t reserved_nexus; /* that its map's reservation knows; 0: none */
+	bool registered; /* the map's reservation allows I/O on it; false without a reservation */
+	uint32_t reserved_nexus; /* nexus->number as last passed to the reservation; 0: down */
 	uint64_t lun;
 	struct dsm_path dsm;
 	struct path_setting setting;
 	struct path_attributes attributes;
 	sd_event_source *timer;
-	struct task *probe; /* runs; or NULL */
+	struct task *probe; /* the running probe, or NULL */
 	struct task *check;
 	bool on_target;   /* the last REPORT LUNS listed it */
-	bool taken_away;  /* it did not, and the one before on the same connection had */
-	bool has_disk;    /* the kernel has had one for it on this nexus */
-	bool in_use;      /* in the group that carries I/O */
-	bool unplaced;    /* probed, but no map takes it; see last_event */
-	struct refusal *refusal; /* that stands in the status; NULL: none does */
-	bool mistaken;    /* the kernel takes the unit for another; told */
-	bool released;    /* of iSCSI, and not claimed: its disk is the host's */
-	bool left_alone;  /* nobody uses it: no command is sent to it */
-	struct unit_keys *waiting; /* in manager->waiting_by_unit: for a second path, or for its map */
-	struct mark *mark; /* asks whether it leads to its map's unit, or has found out that it may not; or NULL */
+	/* the last REPORT LUNS omitted it, unlike the previous one on this connection */
+	bool taken_away;
+	bool has_disk;    /* the kernel has had a disk for it on this connection */
+	bool in_use;      /* in the active path group */
+	bool unplaced;    /* probed, but in no map; ->last_event has the reason */
+	struct refusal *refusal; /* its problem entry in the status, or NULL */
+	bool mistaken;    /* it was logged that the kernel has a different WWID for it */
+	bool released;    /* iSCSI only: not claimed, so its disk was released to the host */
+	bool left_alone;  /* pathd does not use it, and sends it no path checks */
+	struct unit_keys *waiting; /* in manager->waiting_by_unit: for a second path, or its map */
+	struct mark *mark; /* running or failed verification, see map-mark.c; or NULL */
 	uint32_t group;   /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
-	struct latency check_latency; /* of the TEST UNIT READY of its checks */
+	struct latency check_latency; /* of the TEST UNIT READY commands of its checks */
 	uint64_t since_us;
 	char last_event[120];
 	uint64_t last_event_us;
 };
 
-/** Writes to a map's unit that a daemon left behind when it was killed. */
+/**
+ * Crash recovery state: whether a killed daemon may have left unacknowledged writes to a map's LUN.
+ */
 enum map_recall {
 	MAP_RECALL_NONE,
-	MAP_RECALL_DUE,     /* there may be some, and the map was not open since */
-	MAP_RECALL_UNASKED, /* and a nexus of that daemon does not show the unit now */
+	MAP_RECALL_DUE,     /* there may be some, and the map has not been opened since */
+	MAP_RECALL_UNASKED, /* also, a session of that daemon no longer presents the LUN */
 };
 
-/** What the store keeps of a map, whether it is there now or not. */
+/** The persistent state of a map. The record also exists while the map does not. */
 struct map_record {
 	struct list node; /* in manager->map_records */
 	struct hash_node by_wwid;
 	struct hash_node by_name;
-	struct hash_node by_alias; /* listed if it has one */
-	struct hash_node by_shown; /* listed if its WWID has a number of its target; see map-storage.c */
+	struct hash_node by_alias; /* hashed only if it has an alias */
+	struct hash_node by_shown; /* hashed only if its WWID has a suffix; see map-storage.c */
 	struct store_map stored;
 	struct store_path *paths; /* owned */
 	size_t path_count;
-	struct store_map_target *targets; /* that have shown the unit; owned */
+	struct store_map_target *targets; /* targets that have presented the LUN; owned */
 	size_t target_count;
 	struct store_map_lun *luns; /* at most one for each target; owned */
 	size_t lun_count;
-	struct map *map; /* that uses it now; or NULL */
-	const struct wish *wish; /* what a file says of it; of the configuration; or NULL */
-	bool rewished; /* a reload has changed that, and nobody was told */
-	struct dsm_reservation_record reservation; /* NEW: none is stored */
-	struct store_fence *fences; /* one for each victim; owned */
+	struct map *map; /* the map that uses it now, or NULL */
+	const struct wish *wish; /* its configuration section, not owned; or NULL */
+	bool rewished; /* a reload has changed its settings, and this is not reported yet */
+	struct dsm_reservation_record reservation; /* intent NEW: none is stored */
+	struct store_fence *fences; /* one for each fenced key; owned */
 	size_t fence_count;
-	bool changing; /* new settings are on their way to disk */
-	bool bound;    /* services need it: it is missed, and waited for at boot */
+	bool changing; /* new settings are being written to the state database */
+	bool bound;    /* required by services: awaited at boot, and reported if missing */
 	enum map_recall recall;
 };
 
-/** A unit that somebody attached or detached: by target and LUN, whatever session it is on. */
+/**
+ * A LUN that was attached or detached. It is keyed by target and LUN, and applies to all sessions.
+ */
 struct unit_record {
 	struct list node; /* in manager->unit_records */
 	struct hash_node by_lun;
 	struct store_unit stored;
-	bool is_stored; /* else it lasts as long as this daemon, and the disk */
-	bool suspect;   /* another unit may be there since: with the next list it is asked who it is */
-	bool vacant;    /* its target had no unit there, and nobody knows which one was meant */
-	bool deleted;   /* not wanted only until somebody looks for units; see units_follow_removed() */
-	bool unflushed; /* by its last detach, and no detach that succeeded has said so */
+	bool is_stored; /* false: in memory only, and lost when the daemon exits */
+	bool suspect;   /* the LUN number may have been reused: check its WWID at the next scan */
+	bool vacant;    /* the target did not present the LUN, and its WWID is unknown */
+	bool deleted;   /* detached only until the next rescan; see luns_sync_removed() */
+	/* its last detach could not flush, and no successful reply has reported it */
+	bool unflushed;
 };
 
-/** The table last published. */
+/** The table that was last published to the data plane. */
 struct map_table {
 	struct plane_unit unit;
 	const struct policy_ops *policy;
@@ -263,66 +273,66 @@ struct map {
 	struct list node;  /* in manager->maps */
 	struct hash_node by_id;
 	struct unit_keys *keys; /* in manager->maps_by_unit */
-	struct list dirty; /* in manager->dirty_maps; by itself when clean */
-	struct list gathered; /* in manager->gathering.maps, or by itself */
-	struct list awaited; /* in manager->awaited_maps while it cannot be opened, or by itself */
-	bool late;     /* it has waited there for long enough */
-	bool served;   /* the plane was told of a path that can be used */
+	struct list dirty; /* in manager->dirty_maps, or unlinked */
+	struct list gathered; /* in manager->gathering.maps, or unlinked */
+	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
+	bool late;     /* the wait for more paths has timed out; see gather.c */
+	bool served;   /* a table with a usable path has been published */
 	struct manager *manager;
 	uint32_t id;
 	struct map_record *record;
-	bool recorded; /* the record is on disk: may be published */
-	bool hidden;   /* removed by command until a path is probed again */
-	struct logout_wait *leaving; /* the logout that ends it first; or NULL */
-	struct command *removal; /* waits for the plane, which has not ended the map yet; or NULL */
-	bool detaching; /* it does not come back with a path that is found meanwhile */
-	bool removing; /* the plane was asked to end it, and has not answered */
-	bool kept;     /* it would not, though no path is left: until its users change */
-	bool let_go;   /* the path that left it last was logged out, */
-	bool taken_away; /* or its unit by the target */
-	bool renamed;  /* name or alias differ from what the plane knows */
+	bool recorded; /* the record is stored, so the map may be published */
+	bool hidden;   /* removed by a command, until a path is probed again */
+	struct logout_wait *leaving; /* the logout that waits for its removal, or NULL */
+	struct command *removal; /* the command that waits for its removal, or NULL */
+	bool detaching; /* a detach is running: a new path must not restore the map */
+	bool removing; /* a removal is pending in the data plane */
+	bool kept;     /* its removal failed; not retried until its users or paths change */
+	bool let_go;   /* the most recently removed path was logged out */
+	bool taken_away; /* the most recently removed path was unmapped by the target */
+	bool renamed;  /* its name or alias differs from the published one */
 	bool inherited; /* its first size and write protection came from an existing kernel table */
 	bool allow_weak_id;
-	const struct config_map *config; /* for its kind of unit; or ->own_config */
-	struct config_map own_config;    /* that, with the timers that a file gives this map */
+	const struct config_map *config; /* options for its product, or &->own_config */
+	struct config_map own_config;    /* those options with the map's own configured timers */
 	struct dsm_path_config path_config;
 	struct dsm_unit unit;
 	struct list paths;
 	size_t path_count;
-	size_t in_service; /* of these; see dsm_path_in_service() */
+	size_t in_service; /* paths for which dsm_path_in_service() is true */
 	size_t mismatched; /* paths in service that handle no I/O; see map-attributes.c */
-	size_t absent_count; /* paths that it ought to have beside these; see absent.c */
-	struct map_table *published; /* NULL: the plane does not know the map */
+	size_t absent_count; /* expected paths that it lacks; see absent.c */
+	struct map_table *published; /* NULL: the map does not exist in the data plane */
 	const struct policy_ops *policy;
 	enum manager_policy_source policy_source;
-	struct reservation *reservation; /* NULL: the map is not protected */
-	struct refusal *refusal; /* by the map ->lookalike, whose unit looks the same; or NULL */
+	struct reservation *reservation; /* NULL: it does not use persistent reservations */
+	struct refusal *refusal; /* status entry: map ->lookalike has the same WWID; or NULL */
 	uint32_t lookalike;
-	struct refusal *second_user; /* that the unit has beside the map; NULL: none */
-	struct refusal *full;        /* clients are turned away; NULL: they are not */
-	uint64_t full_told_ms;       /* by the last event */
-	struct map_complaints *complaints; /* what its unit says of itself; NULL: nothing yet */
-	struct refusal *unprotected; /* though it ought to be: held to failover; NULL: it is not */
+	struct refusal *second_user; /* status entry: the LUN is used outside the map; or NULL */
+	struct refusal *full;        /* status entry: the client limit is reached; or NULL */
+	uint64_t full_told_ms;       /* time of the last client limit event */
+	struct map_complaints *complaints; /* alerts of its LUN; NULL: none so far */
+	struct refusal *unprotected; /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
 	bool starved;
 	bool awaits_drain; /* no path may be enabled; see sessions/write-drain-outage.c */
-	uint32_t spared_ms; /* added to the timeout while no path is usable: a reload has shortened it meanwhile */
-	bool no_queueing; /* by command, until the map is removed: as no-path = fail */
+	uint32_t spared_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
+	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */
 	bool expired;
 	bool ever_usable;
 	uint32_t clients;
-	uint32_t failovers; /* a path was lost that carried I/O, which others took over */
+	uint32_t failovers; /* how often an active path failed and another one took over */
 	struct map_silence silence;
-	bool looking; /* the plane was asked how many there are now, and has not answered */
-	struct path *marked; /* is being compared with it; or NULL */
-	struct task *port_groups; /* REPORT TARGET PORT GROUPS runs; or NULL */
+	bool looking; /* a refresh of ->clients is pending in the data plane */
+	struct path *marked; /* the path that is being verified against it, or NULL */
+	struct task *port_groups; /* the running REPORT TARGET PORT GROUPS, or NULL */
 	bool port_groups_again;
-	struct port_switch *port_switch; /* NULL: its unit has no explicit ALUA */
-	char trouble[FAULT_TEXT_MAX]; /* what was told last of why it cannot be as published */
-	bool refused;      /* for that reason the plane has no such map at all */
-	size_t counted_usable; /* paths that can be used, as told last; */
-	size_t counted;        /* and all of them */
+	struct port_switch *port_switch; /* NULL: its LUN does not support explicit ALUA */
+	char trouble[FAULT_TEXT_MAX]; /* the last reported error in loading its table */
+	bool refused;      /* because of that error, the map has no device at all */
+	size_t counted_usable; /* number of usable paths, as last reported */
+	size_t counted;        /* number of all paths, as last reported */
 	char last_event[160];
 	uint64_t last_event_us;
 };

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A list of a target's units has come: new ones get paths, and paths of those that are gone end. */
+/*
+ * Applies a target's LUN list: creates paths for new LUNs, and removes the paths of vanished LUNs.
+ */
 #include "left-out.h"
 #include "lun-form.h"
 #include "pathd/log.h"
 
-#define SEARCH_FIRST_MS 1000 /* our limits: two minutes in all */
+#define SEARCH_FIRST_MS 1000 /* our limits: about two minutes in total */
 #define SEARCH_LAST_MS 64000
 
 void path_found(struct nexus *nexus, uint64_t lun)
@@ -22,8 +24,8 @@ void path_found(struct nexus *nexus, uint64_t lun)
 }
 
 /*
- * A target that was started anew may let us in before it has all its units, and tells nobody who
- * sends no command when they come. So a unit that was in a map is looked for, ever more seldom.
+ * Rescans with exponential backoff after the LUN of a map has vanished. A restarted target may
+ * accept logins before all its LUNs are configured, and does not announce them to an idle session.
  */
 static void search(struct nexus *nexus, bool lost, bool found)
 {
@@ -39,7 +41,7 @@ static void search(struct nexus *nexus, bool lost, bool found)
 	nexus->search_ms *= 2;
 }
 
-/* Number 0 is listed where no unit is left at all. SPC-4, "REPORT LUNS command". */
+/* A target lists LUN 0 even if it has no logical units at all. SPC-4, "REPORT LUNS command". */
 static bool is_there(const struct path *path)
 {
 	return path->lun != 0 || path->dsm.verified || path->dsm.reason != DSM_PATH_REASON_LUN_GONE;
@@ -72,7 +74,7 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 		}
 		if (left_out_look(nexus, luns[i]))
 			continue;
-		found |= luns[i] != 0; /* where targets have their controller */
+		found |= luns[i] != 0; /* LUN 0 is often just the controller */
 		path_found(nexus, luns[i]);
 	}
 	list_for_each_safe(path, after, &nexus->paths, node) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What people and programs see of paths; read without waiting for anything. */
+/* Descriptions of paths for the API. These functions never block. */
 #include <json-c/json.h>
 
 #include "base/array.h"
@@ -21,7 +21,7 @@ static uint32_t lun_of(const struct path *path)
 	return number;
 }
 
-/* What the kernel calls its disk; a plane without devices has no name for it. */
+/* Adds the kernel's name of the path's disk, or "" if the data plane has no block devices. */
 static void put_device(struct json_object *out, const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
@@ -33,7 +33,7 @@ static void put_device(struct json_object *out, const struct path *path)
 	put_text(out, "device", name);
 }
 
-/* ---- how its map chooses it ---- */
+/* ---- path selection attributes ---- */
 
 static const char *access_name(enum policy_access access)
 {
@@ -173,7 +173,9 @@ static struct json_object *describe_timed_path(const struct path *path)
 	return out;
 }
 
-/* Groups in their order, paths without a group last; both stable. */
+/*
+ * Visits the paths by ascending group, and those without a group last. Each group is in list order.
+ */
 static void visit_map_paths(const struct map *map,
 			    void (*visit)(void *owner, const struct path *path), void *owner)
 {
@@ -197,7 +199,9 @@ static void visit_map_paths(const struct map *map,
 	}
 }
 
-/* Maps, then paths without one. @map: name, alias or WWID; NULL: all */
+/*
+ * Visits the paths of maps, then those without a map. @map: name, alias or WWID; NULL for all paths
+ */
 static void visit_paths(struct manager *manager, const char *map,
 			void (*visit)(void *owner, const struct path *path), void *owner)
 {
@@ -259,7 +263,7 @@ struct json_object *manager_describe_path_stats(struct manager *manager, const c
 	return listing.array;
 }
 
-/* ---- for who decides ---- */
+/* ---- views for internal callers ---- */
 
 struct visitor {
 	void (*visit)(void *owner, const struct manager_path_view *view);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A path: one LUN on one session. dsm-path.h decides; here is done what it asks for: probe, check,
- * into the table, out of it.
+ * A path is one LUN on one session. The state machine in dsm-path.h makes the decisions. This file
+ * executes its actions: probing, checking, and enabling or disabling the path in its map's table.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -102,7 +102,7 @@ enum manager_path_state path_state(const struct path *path)
 	return state_of(path->dsm.state, path->in_use);
 }
 
-/* ---- doing what the machine asks ---- */
+/* ---- executing the state machine's actions ---- */
 
 static const char *reason(const struct path *path, char text[160])
 {
@@ -131,7 +131,7 @@ static void log_change(struct path *path, enum dsm_path_state before)
 	path->since_us = wall_clock_us();
 	path_note(path, reason(path, why));
 	path_name(path, name);
-	/* A new path's steps to its first state are one story, told at its end. */
+	/* Emit no events for the intermediate states, only for the state that they lead to. */
 	if (now == DSM_PATH_PROBING || now == DSM_PATH_VERIFYING)
 		return;
 	events_tell_path(manager->events, replaced ? EVENT_UNIT_REPLACED : EVENT_OF_STATE,
@@ -163,7 +163,7 @@ void path_retime(struct path *path)
 	arm_timer(path);
 }
 
-/* Another unit answers here: the old path is over, a new one begins. */
+/* Frees a removed path. If another logical unit has replaced its LUN, that one gets a new path. */
 static void end_path(struct path *path)
 {
 	struct nexus *nexus = path->nexus;
@@ -172,12 +172,12 @@ static void end_path(struct path *path)
 			      path->dsm.reason == DSM_PATH_REASON_BLOCK_SIZE_CHANGED;
 
 	path_free(path);
-	/* What a port of another transport lists no more has no device either. */
+	/* On other transports, a LUN that is no longer listed has no device left to delete. */
 	if (nexus->wanted && nexus->number != 0 && (replaced || nexus->kind == NEXUS_ISCSI))
 		unit_ended(nexus, lun, replaced);
 }
 
-/* In the order of the bits. */
+/* Executes the actions in the order of their bits. Returns false if the path was freed. */
 static bool perform(struct path *path, uint32_t todo, enum dsm_path_state before)
 {
 	if (todo & DSM_PATH_DO_LOG)
@@ -229,13 +229,18 @@ bool path_event(struct path *path, struct dsm_path_event *event)
 {
 	if (!handle(path, event))
 		return false;
-	/* It came into service with a doubt: the plane holds it until it has said who it is. */
+	/*
+	 * The path entered service during a revalidation. The data plane holds its I/O until it is
+	 * checked.
+	 */
 	if (path->doubts < path->nexus->doubts && !path->check && dsm_path_in_service(&path->dsm))
 		path_ask(path);
 	return true;
 }
 
-/* Checks that may be late wait for each other: of one nexus, all that are due go out together. */
+/*
+ * Runs the other due timers of the nexus that have slack, so that their checks are sent together.
+ */
 static void tick_others(struct path *path)
 {
 	const uint64_t now_ms = manager_now_ms(path->nexus->manager);
@@ -258,7 +263,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- life ---- */
+/* ---- creation and destruction ---- */
 
 struct path *path_new(struct nexus *nexus, uint64_t lun, struct fault *fault)
 {
@@ -306,7 +311,7 @@ void path_free(struct path *path)
 	free(path);
 }
 
-/* ---- what happens to it ---- */
+/* ---- probe, check and I/O results ---- */
 
 void path_start_probes(struct nexus *nexus)
 {
@@ -318,7 +323,9 @@ void path_start_probes(struct nexus *nexus)
 		task_probe(list_first(&nexus->waiting, struct path, in_line));
 }
 
-/* Another opinion: who it is, is read by us, and that counts. */
+/*
+ * Warns if the kernel has a different WWID for the disk. The WWID that pathd read takes precedence.
+ */
 static void compare_identity(struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
@@ -327,10 +334,13 @@ static void compare_identity(struct path *path)
 	char text[DSM_WWID_SIZE] = "";
 	char name[32];
 
-	if (!ops->unit_identity || !path->dsm.has_unit) /* it is probed again: not known yet */
+	if (!ops->unit_identity || !path->dsm.has_unit) /* being probed again: WWID unknown */
 		return;
 	ops->unit_identity(manager->plane, path->nexus->id, path->lun, text);
-	/* A unit has names of several types, and the kernel may prefer another than we do. */
+	/*
+	 * A LUN has several types of designator, and the kernel may prefer a different type than
+	 * pathd.
+	 */
 	if (text[0] != wwid[0] || strcmp(text, wwid) == 0) {
 		path->mistaken = false;
 		return;
@@ -401,8 +411,9 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 }
 
 /*
- * Unit attentions are the plane's to hear: it must not send anything after one. That a LUN is gone, each
- * session finds out by itself, but the first has had all units asked.
+ * Returns whether a check result must start a revalidation. The data plane handles unit attentions
+ * itself, because it must stop I/O immediately. Every session detects a vanished LUN separately,
+ * but only the first needs to start the revalidation.
  */
 static bool gives_doubt(const struct path *path, const struct dsm_rule *rule, bool other_unit)
 {
@@ -426,7 +437,7 @@ void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *ru
 		manager->setup.plane_ops->session_doubt(manager->plane, path->nexus->id);
 	if (!path_event(path, &event))
 		return;
-	/* Who keeps the size from us may have left. */
+	/* The reservation that blocked READ CAPACITY may have been released. */
 	if (dsm_path_carries_io(&path->dsm) && !path_knows_size(path))
 		path_event(path, &ask);
 	map_attributes_on_check(path);
@@ -474,7 +485,7 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	if (!path)
 		return fault_because(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
 	map = path->map;
-	/* A plane that must be asked for users does not answer at once: there may be some. */
+	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_usable(map, path) == 0 &&
 	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_look)))
 		return fault_because(fault, CAUSE_LAST_PATH, -EBUSY,

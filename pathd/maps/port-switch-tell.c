@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Port groups and people: what they are told of a switch, and their order to make one. */
+/* Reports port group switches, and implements the `pathctl map switch` command. */
 #include <errno.h>
 
 #include "base/cleanup.h"
@@ -50,7 +50,7 @@ static void tell_failed(struct map *map)
 		  attempt->answer == DSM_SWITCH_ANSWER_NONE ? "; the unit may do it all the same" : "");
 	if (attempt->reason == DSM_SWITCH_ORDER)
 		end_order(port_switch, &fault);
-	else if (attempt->failures == 1) /* it is asked again and again */
+	else if (attempt->failures == 1) /* it is retried, so log only the first failure */
 		emit(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, fault.text);
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
 		refusal_keep(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
@@ -105,9 +105,12 @@ void port_switch_tell(struct map *map, uint32_t todo)
 	}
 }
 
-/* ---- orders ---- */
+/* ---- the switch command ---- */
 
-/* Where none is named: the preferred group; for a map without a path any that stands by. */
+/*
+ * Without @path_id, chooses the preferred group, or any standby group if the map has no usable
+ * path.
+ */
 static const struct dsm_switch_path *choose(const struct map *map, const struct dsm_switch_path *paths,
 					    size_t count, const uint32_t *path_id)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Explicit ALUA: dsm-switch.h decides, here it is shown the paths, and its command is sent. So it is in
- * the kernel plane, too: the kernel's handler would switch whenever device-mapper turns to a group,
- * whatever other nodes need, and before lost writes are over.
+ * Explicit ALUA. The state machine in dsm-switch.h decides when to switch; this file passes it the
+ * paths and sends SET TARGET PORT GROUPS. pathd also does this with the kernel data plane. The
+ * kernel's device handler would switch whenever device-mapper selects a group, regardless of other
+ * nodes, and before the write drain has finished.
  */
 #include "port-switch.h"
 
@@ -16,7 +17,7 @@
 #define TPGS_IMPLICIT 0x1
 #define TPGS_EXPLICIT 0x2
 
-/* ---- what goes in ---- */
+/* ---- input of the state machine ---- */
 
 static enum dsm_switch_reach reach_of(const struct path *path)
 {
@@ -34,7 +35,7 @@ static enum dsm_switch_reach reach_of(const struct path *path)
 	      dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION ||
 	      dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE))
 		return DSM_SWITCH_AWAY;
-	/* A node that is fenced, or has not joined, has no such path. */
+	/* A node that is fenced, or has not joined, has no registered path and so cannot switch. */
 	return !map->reservation || path->registered ? DSM_SWITCH_READY : DSM_SWITCH_COMING;
 }
 
@@ -62,8 +63,9 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 }
 
 /*
- * Only an order is sent through a path that is out of service, and after a doubt nobody else asks such a one
- * who it is. What it answers counts when its probe is over.
+ * Returns whether a manual switch would use a path that still needs revalidation. Only a manual
+ * switch uses a path that is out of service, and no other code revalidates such a path. The path is
+ * trusted once its probe has finished.
  */
 static bool is_doubted_way(const struct path *path)
 {
@@ -86,8 +88,9 @@ static void ask_doubted_ways(struct map *map)
 }
 
 /*
- * A barrier cannot be raised through a group that stands by: so the old one stays as it is until lost
- * writes are over. A LUN in doubt may be another unit's, and a key in doubt may be gone.
+ * Returns whether a switch must wait. The ORDERED read of a write drain does not work through a
+ * standby group, so the old group stays active until the drain has finished. A switch also waits
+ * while the WWID or this node's key is being verified.
  */
 static bool is_held(const struct map *map)
 {
@@ -100,7 +103,7 @@ static bool is_held(const struct map *map)
 	return map->port_switch->writes_lost || reservation_checks(map);
 }
 
-/* Who does not use a unit leaves it where it is. */
+/* pathd does not switch automatically for a map that it does not use. */
 static bool is_in_use(const struct map *map)
 {
 	return !map->hidden && !map->detaching && !map->removing && !map->refused;
@@ -136,7 +139,7 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 	map_touch(map);
 }
 
-/* ---- the command ---- */
+/* ---- SET TARGET PORT GROUPS ---- */
 
 static enum dsm_switch_answer answer_of(const struct plane_result *result,
 					const struct dsm_outcome *outcome)
@@ -182,13 +185,13 @@ static void on_answer(struct task *task, const struct plane_result *result)
 	answer = answer_of(result, &outcome);
 	note_answer(port_switch, &outcome);
 	dsm_switch_answered(&port_switch->machine, answer, manager_now_ms(map->manager));
-	/* A report that is under way, or has just come, may be older than this. */
+	/* A report that is in flight, or has just arrived, may predate this switch. */
 	port_switch->looked = false;
 	port_switch->stale = map->port_groups != NULL;
 	map_touch(map);
 	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_RESERVATION_CONFLICT)
 		reservation_suspect(map);
-	else if (answer == DSM_SWITCH_ANSWER_ATTENTION && path) /* it is told only once */
+	else if (answer == DSM_SWITCH_ANSWER_ATTENTION && path) /* it is reported only once */
 		path_on_rule(path, number, dsm_classify(&outcome), false);
 }
 
@@ -217,7 +220,7 @@ static void send_command(struct map *map)
 	task_execute(task, path->lun, cdb, (uint8_t)length, SCSI_STPG_BYTES, DSM_SWITCH_TIMEOUT_MS);
 }
 
-/* ---- life ---- */
+/* ---- running the state machine ---- */
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {

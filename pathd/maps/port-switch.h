@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Port groups that are switched on request. Nothing of it does anything to a map whose unit has none. */
+/*
+ * Switches target port groups with explicit ALUA. Has no effect on maps whose LUN does not support
+ * it.
+ */
 #pragma once
 
 #include "maps.h"
@@ -8,32 +11,34 @@
 
 struct port_switch {
 	struct dsm_switch machine;
-	sd_event_source *timer; /* made when first needed */
-	struct task *task;      /* SET TARGET PORT GROUPS runs; or NULL */
-	struct command *order;  /* waits; or NULL */
+	sd_event_source *timer; /* created on first use */
+	struct task *task;      /* the running SET TARGET PORT GROUPS, or NULL */
+	struct command *order;  /* the pending `map switch` command, or NULL */
 	struct dsm_switch_look look;
-	bool looked;      /* ->look has come since the last step */
-	bool stale;       /* the next one was asked for before the last command had ended */
-	bool writes_lost; /* and may still land; set by whoever has the map reconciled */
-	bool yielded;     /* was told */
-	struct refusal *refusal; /* why the map stays without a path; NULL: it does not */
-	char answer[96];         /* of the unit to the last command, for people */
+	bool looked;      /* ->look was updated since the last step */
+	bool stale;       /* the running REPORT TARGET PORT GROUPS predates the last switch */
+	bool writes_lost; /* a write drain is pending; set before map_reconcile() */
+	bool yielded;     /* it was logged that this host yields to another one */
+	struct refusal *refusal; /* status entry: why the map has no path; or NULL */
+	char answer[96];         /* human-readable result of the last command */
 };
 
-/** With each look at the map, before its table is made. */
+/** Runs the state machine. Call from map_reconcile(), before the table is built. */
 void port_switch_follow(struct map *map);
-/** The unit has told of its port groups, and its paths know. */
+/** Handles a REPORT TARGET PORT GROUPS result. Call after it has been applied to the paths. */
 void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups, size_t count);
-/** Does pathd switch them by itself? Then no I/O is sent to a group that stands by. */
+/** Returns whether pathd switches port groups automatically. If so, standby groups get no I/O. */
 bool port_switch_is_automatic(const struct map *map);
-/** May a switch give the map a path? */
+/** Returns whether a switch could give the map a usable path. */
 bool port_switch_is_hopeful(const struct map *map);
 void port_switch_rename(struct map *map);
 void port_switch_end(struct map *map);
 
-/** The paths that have a port group; returns how many. */
+/** Fills @paths with the map's paths that are in a port group, and returns their number. */
 size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POLICY_PATHS_MAX]);
 
 /* port-switch-tell.c */
-/** Events, the status, and the answer to an order. @todo: of the last step */
+/**
+ * Emits events, updates the status and completes a pending command. @todo: actions of the last step
+ */
 void port_switch_tell(struct map *map, uint32_t todo);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What was not put into a map, and why: it stands in the status until that is over. */
+/*
+ * Problem entries for `pathctl status`, such as why a path is in no map. Each is shown until it is
+ * cleared.
+ */
 #include <stdlib.h>
 
 #include "base/cleanup.h"
@@ -26,7 +29,7 @@ void refusal_keep(struct manager *manager, struct refusal **refusal, enum event 
 {
 	if (!*refusal) {
 		*refusal = calloc(1, sizeof(**refusal));
-		if (!*refusal) /* the event was told */
+		if (!*refusal) /* out of memory: only the event reports the problem */
 			return;
 		(*refusal)->since_us = wall_clock_us();
 		list_append(&manager->refusals, &(*refusal)->node);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which maps an order is about, and in which order they come. */
+/* Selects and sorts the maps that a reservation request applies to. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@ bool reservation_is_arbiter(const struct map *map)
 	return *arbiter && map_record_is_meant(map->manager, map->record, arbiter);
 }
 
-/* ---- of one unit ---- */
+/* ---- tests on one LUN ---- */
 
 bool reservation_has_key(const struct reservation *reservation, uint64_t key)
 {
@@ -37,7 +37,10 @@ bool reservation_is_apart(const struct reservation *reservation,
 
 	dsm_reservation_view(reservation->unit, &view);
 	intent = view.record->intent;
-	/* Who replaces a machine does so on all its units; reservation_must_be_named() spares those of others. */
+	/*
+	 * A forced join replaces a host on all its LUNs. reservation_must_be_named() protects
+	 * foreign LUNs.
+	 */
 	if (intent == DSM_RESERVATION_TWIN && order->verb == DSM_RESERVATION_JOIN && order->force)
 		return false;
 	if (intent == DSM_RESERVATION_FOREIGN || intent == DSM_RESERVATION_TWIN)
@@ -51,9 +54,9 @@ bool reservation_is_apart(const struct reservation *reservation,
 	case DSM_RESERVATION_STATE_LEFT:
 		if (intent != DSM_RESERVATION_FENCED)
 			return true;
-		/* Not by its own will: it was fenced, and booted since. */
+		/* This node did not leave voluntarily: it was fenced, and has rebooted since. */
 		return !reservation_has_key(reservation, order->key);
-	case DSM_RESERVATION_STATE_LOST: /* by all; else the victim alone has come back */
+	case DSM_RESERVATION_STATE_LOST: /* all keys were lost; the node to fence may be back */
 		return !reservation_has_key(reservation, order->key);
 	case DSM_RESERVATION_STATE_UNKNOWN:
 		return intent == DSM_RESERVATION_OUT;
@@ -86,9 +89,9 @@ bool reservation_must_be_named(const struct reservation *reservation,
 	return !view.keys_known;
 }
 
-/* ---- of all ---- */
+/* ---- selecting maps ---- */
 
-/* The same on all nodes. */
+/* Sorts the arbiter first, then by WWID, so that the order is the same on all nodes. */
 static int by_turn(const void *a, const void *b)
 {
 	const struct map *const *first = a;
@@ -98,7 +101,7 @@ static int by_turn(const void *a, const void *b)
 	return order != 0 ? order : map_compare_units(*first, *second);
 }
 
-/* One that ends can do nothing but leave. */
+/* A reservation that is no longer configured accepts only LEAVE. */
 static bool can_take(const struct map *map, const struct dsm_reservation_order *order)
 {
 	return map->reservation &&

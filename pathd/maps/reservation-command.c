@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The SCSI commands of a reservation, one at a time for each unit. */
+/* Sends the SCSI commands of a reservation, one at a time for each LUN. */
 #include <string.h>
 
 #include "base/cleanup.h"

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What is kept of fences, one of each node on each unit: for people who ask later, and for those that
- * are still open. An administrator has said that the unit's array may be missing, so the fence was told
- * as done without it. Until it is, none of the unit's paths carries I/O here.
+ * Stores the latest fence of each node on each LUN, for later inspection and to complete pending
+ * fences.
+ *
+ * A fence is pending on a LUN if the LUN was missing and is configured as optional for fencing, so
+ * that the request was reported as complete without it. This node sends no I/O to that LUN until
+ * the fence has been executed there.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -13,9 +16,9 @@
 #include "reservation.h"
 #include "manager/timer.h"
 
-#define CATCH_UP_LOOKS 3 /* at the keys, after a try that failed */
+#define CATCH_UP_LOOKS 3 /* key check intervals to wait after a failed attempt */
 
-/* ---- in memory and on disk ---- */
+/* ---- storing fences ---- */
 
 static struct store_fence *find(const struct map_record *record, uint64_t victim)
 {
@@ -50,7 +53,7 @@ int map_record_add_fence(struct map_record *record, const struct store_fence *st
 	return 0;
 }
 
-/* @done: as manager_store(). */
+/* Saves @fence in memory and in the state database. @done: as for manager_store() */
 static int keep(struct manager *manager, struct map_record *record, const struct store_fence *fence,
 		store_done_fn done, void *owner, struct fault *fault)
 {
@@ -103,7 +106,7 @@ static void tell_given_up(struct manager *manager, const struct map_record *reco
 		    "the open fence of %s is %s", whose, why);
 }
 
-/* What is open since then, or longer. */
+/* Cancels the pending fences of the same key that were requested no later than @done. */
 static void end_open_fences_of(struct manager *manager, const struct store_fence *done)
 {
 	static const char why[] = "over: it was let in again on another unit";
@@ -122,8 +125,9 @@ static void end_open_fences_of(struct manager *manager, const struct store_fence
 }
 
 /*
- * Who was let in again where its fence was done is not to be fenced for that elsewhere. One key alone
- * proves nothing: it may have been on its way when the others were taken, and is taken back.
+ * If a fenced node has been readmitted on this LUN, do not execute the same fence on other LUNs. A
+ * single registration does not show that: it may have been in flight during the preempt, and will
+ * be undone.
  */
 static void end_open_fences(const struct reservation *reservation)
 {
@@ -137,7 +141,10 @@ static void end_open_fences(const struct reservation *reservation)
 	}
 }
 
-/* Who comes back may leave by itself later: then the old fence does not tell that it uses the unit. */
+/*
+ * Marks the fences of nodes that have registered again as lifted. Such a node may later leave
+ * voluntarily, and the old fence then no longer shows that it uses the LUN.
+ */
 static void end_fences(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
@@ -179,7 +186,7 @@ void reservation_certify(struct reservation *reservation, const struct reservati
 	};
 
 	if (!fence.met && last && last->state == STORE_FENCE_DONE && last->met)
-		return; /* that one took its key away */
+		return; /* keep the record of the fence that actually preempted the key */
 	copy_keys(reservation, &fence.after);
 	snprintf(fence.who, sizeof(fence.who), "%s", done->who);
 	snprintf(fence.result, sizeof(fence.result), "%s", text);
@@ -193,7 +200,7 @@ bool reservation_has_fenced(const struct map_record *record, uint64_t victim)
 	return fence && fence->state == STORE_FENCE_DONE && fence->met;
 }
 
-/* ---- to be carried out later ---- */
+/* ---- pending fences ---- */
 
 bool map_record_may_be_missing(const struct manager *manager, const struct map_record *record)
 {
@@ -226,7 +233,8 @@ int reservation_leave_open(struct manager *manager, struct map_record *record,
 	int code;
 
 	if (last && last->state == STORE_FENCE_OPEN) {
-		fence = *last; /* told as done before: whatever comes of this one */
+		/* already reported as complete: a failure of this request must not cancel it */
+		fence = *last;
 		return keep(manager, record, &fence, done, owner, fault);
 	}
 	snprintf(fence.who, sizeof(fence.who), "%s", order->who);
@@ -246,7 +254,7 @@ const struct store_fence *reservation_open_fence(const struct manager *manager,
 	return NULL;
 }
 
-/* Joined it stays while no path leads there. */
+/* The state stays JOINED while all paths are down, so also require a confirmed registration. */
 static bool has_key_now(const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
@@ -308,7 +316,7 @@ void reservation_give_up_fences(struct reservation *reservation, const char *who
 	}
 }
 
-/* ---- the other side ---- */
+/* ---- fences applied to this node ---- */
 
 const struct store_fence *reservation_suffered(const struct reservation *reservation)
 {
@@ -329,7 +337,7 @@ void reservation_note_fenced(struct reservation *reservation, const char *by)
 	};
 
 	if (reservation_suffered(reservation))
-		return; /* it was so before this daemon began */
+		return; /* already recorded before this daemon started */
 	dsm_reservation_view(reservation->unit, &view);
 	fence.victim = view.record->key;
 	snprintf(fence.who, sizeof(fence.who), "%s", by);
@@ -350,7 +358,7 @@ void reservation_note_joined(struct reservation *reservation)
 	keep(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
 }
 
-/* ---- for people ---- */
+/* ---- listing ---- */
 
 bool manager_visit_fences(struct manager *manager, const char *map,
 			  void (*visit)(void *owner, const char *map,

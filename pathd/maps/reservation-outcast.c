@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A unit that may be missing comes back, and a fence was done without it: that it is open there only the
- * node knows that ordered it. The others see that a node has its key there, and none on any unit that
- * decides a fence. Such a node is an outcast: the unit is not used beside it.
+ * Detects nodes that were fenced while an optional LUN was missing. Only the node that requested
+ * the fence knows that it is still pending on that LUN. The other nodes infer it when the LUN
+ * reappears: the fenced node has a key there, but on none of the required (non-optional) LUNs. They
+ * do not use the LUN while that is the case.
  */
 #include "manager/timer.h"
 
 #include "reservation.h"
 
-#define JUDGE_MS 10000 /* our limit: who has just started waits so long for units that can tell */
+#define JUDGE_MS 10000 /* our limit: wait for required LUNs, as after a start */
 
-/* Is a fence never done without this unit? */
+/* Returns whether this is a reachable LUN that no fence may skip. */
 static bool may_decide(const struct map *map)
 {
 	return map->reservation && !map->reservation->ends && map->in_service > 0 &&
 	       !map->reservation->may_be_missing;
 }
 
-/* And this node is in, or was. */
+/*
+ * Also requires that this node is joined or fenced there, so that the LUN's keys show who is
+ * fenced.
+ */
 static bool decides(const struct map *map)
 {
 	struct dsm_reservation_view view;
@@ -29,7 +33,7 @@ static bool decides(const struct map *map)
 	       view.state == DSM_RESERVATION_STATE_FENCED;
 }
 
-/* Where no unit decides nobody can tell, and the unit is used. */
+/* Without such a LUN, there is no evidence of a fence, and the reappeared LUN is used. */
 static bool is_outcast(const struct reservation *reservation, uint64_t key)
 {
 	const struct map *map;
@@ -58,14 +62,17 @@ uint64_t reservation_find_outcast(const struct reservation *reservation)
 		if (reservation_key_owner(key, own) > RESERVATION_KEY_PEER ||
 		    !is_outcast(reservation, key))
 			continue;
-		/* This node may have got another key while the unit was missing. */
+		/* This node's key may have changed while the LUN was missing. */
 		if (key != view.record->key || is_outcast(reservation, own))
 			return key;
 	}
 	return 0;
 }
 
-/* A unit on which this node was, and that may show in a moment who is there. */
+/*
+ * Returns whether this is a required LUN that this node had joined, and whose keys may be read
+ * shortly.
+ */
 static bool is_coming(const struct manager *manager, const struct map_record *record)
 {
 	const enum dsm_reservation_intent intent = record->reservation.intent;
@@ -93,7 +100,7 @@ bool reservation_awaits_judge(const struct reservation *reservation)
 	return coming;
 }
 
-/* What was read of the others before may be older than a fence. */
+/* Rereads the keys of the required LUNs, because the cached keys may predate a fence. */
 static void read_others(const struct reservation *reservation)
 {
 	struct dsm_reservation_event look = { .kind = DSM_RESERVATION_CONFIG };
@@ -151,7 +158,7 @@ void reservation_end_absences(const struct reservation *read)
 	struct map *map;
 
 	if (!decides(read->map))
-		return; /* of a thousand units each is read several times at a start */
+		return; /* skip the loop: at startup, each of many LUNs is read several times */
 	list_for_each(map, &read->map->manager->maps, node) {
 		if (!map->reservation || !map->reservation->returns || map->reservation == read)
 			continue;

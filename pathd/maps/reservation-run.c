@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An order over one map or over all protected ones. They begin at once; a fence takes keys away from
- * one after the other, see dsm-race.h.
+ * Runs a reservation request on one map, or on all maps that use reservations. All maps start
+ * concurrently, but a fence preempts the key on one LUN after another; see dsm-race.h.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -20,28 +20,28 @@ struct reservation_run {
 	struct manager *manager;
 	struct command *command;
 	struct dsm_reservation_order order;
-	bool all;     /* protected maps; else one that was named */
-	bool busy;    /* gives orders: what ends meanwhile is looked at afterwards */
-	bool counted; /* it has ended on one that it is about */
-	bool won;     /* the victim's key was on the arbiter */
-	bool failed;  /* on one of them at least */
-	bool left_open; /* it is a fence, and one that may be missing is */
-	bool decided; /* the victim was fenced on one that it uses, and that may not be missing */
-	struct dsm_race_result result; /* on all units that it uses, or may use */
-	bool catches_up; /* it carries out an open fence, and does so again until that is done */
-	bool old_news;   /* it ended as the last time */
-	bool blind;   /* the arbiter is not in sight, or one that may be missing is */
+	bool all;     /* for all maps with reservations, not for one named map */
+	bool busy;    /* reentrancy guard: advance() is deferred while this is set */
+	bool counted; /* it has finished on at least one map that it applies to */
+	bool won;     /* the key was preempted on the arbiter */
+	bool failed;  /* on at least one map */
+	bool left_open; /* the fence was stored as pending on a missing optional LUN */
+	bool decided; /* the node was fenced on a required LUN that it uses */
+	struct dsm_race_result result; /* over all LUNs that the node uses, or may use */
+	bool catches_up; /* this is an automatic retry of a pending fence */
+	bool old_news;   /* it failed like the previous retry, so emit no event */
+	bool blind;   /* the arbiter or an optional LUN is missing: delay the first preempt */
 	uint64_t ordered_us;
 	uint64_t begun_ms;
-	sd_event_source *timer; /* the patience ends */
+	sd_event_source *timer; /* expires when the wait for unreachable LUNs ends */
 	char who[64];
 	size_t running;
 	size_t count;
-	struct dsm_race_unit *units; /* owned; as ->map_ids */
+	struct dsm_race_unit *units; /* owned; parallel to ->map_ids */
 	uint32_t map_ids[];
 };
 
-/* ---- what is told ---- */
+/* ---- reporting ---- */
 
 static void name_order(const struct reservation_run *run, char text[64])
 {
@@ -63,13 +63,13 @@ static void name_order(const struct reservation_run *run, char text[64])
 	}
 }
 
-/* Will anybody ask who did that? */
+/* Returns whether to log the request and its requester for auditing. */
 static bool is_notable(const struct dsm_reservation_order *order)
 {
 	return reservation_is_fence(order) || order->force || order->verb == DSM_RESERVATION_UNFENCE;
 }
 
-/* How it ended on one map, or target. */
+/* Reports the result for one map or target. */
 static void report_result(struct reservation_run *run, enum event event, const char *object,
 			  const char *text, const struct fault *fault)
 {
@@ -112,7 +112,10 @@ static void end_run(struct reservation_run *run)
 	const struct reservation_fence fence = fence_of(run);
 	struct fault fault = { 0 };
 
-	/* Two nodes that are cut off from each other could both do without what only the other one has. */
+	/*
+	 * Two partitioned nodes must not both win by skipping the LUNs that only the other can
+	 * reach.
+	 */
 	if (run->left_open && !run->decided)
 		fault_set(&fault, -ENODATA,
 			  "units are missing, and no other one that both nodes use has decided");
@@ -132,9 +135,9 @@ static void end_run(struct reservation_run *run)
 	free_run(run);
 }
 
-/* ---- units that an order over all is not about ---- */
+/* ---- LUNs that are exempt from a request for all maps ---- */
 
-/* True: the order is not about this unit, which was told. */
+/* Returns true, and reports it, if the request does not apply to this LUN. */
 static bool pass_by(struct reservation_run *run, const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
@@ -150,7 +153,7 @@ static bool pass_by(struct reservation_run *run, const struct reservation *reser
 	return true;
 }
 
-/* ---- units that may be missing ---- */
+/* ---- optional LUNs ---- */
 
 static void advance(struct reservation_run *run);
 
@@ -179,7 +182,7 @@ static void count_unit(struct reservation_run *run, const struct map_record *rec
 	dsm_race_count(&run->result, shown, fenced);
 }
 
-/* Told as done when it is on disk that it is not. */
+/* Stores the fence as pending. The LUN is reported as handled only once that is on disk. */
 static void leave_open(struct reservation_run *run, struct map_record *record)
 {
 	const struct reservation_fence fence = fence_of(run);
@@ -188,7 +191,7 @@ static void leave_open(struct reservation_run *run, struct map_record *record)
 
 	count_unit(run, record, false);
 	run->left_open = true;
-	run->blind = true; /* the other node may begin there */
+	run->blind = true; /* the other node may start its fence on this LUN */
 	if (left) {
 		left->run = run;
 		memcpy(left->map, record->stored.name, sizeof(left->map));
@@ -204,7 +207,7 @@ static void leave_open(struct reservation_run *run, struct map_record *record)
 	tell(run, record->stored.name, NULL, &fault);
 }
 
-/* Of all maps: who comes back must not wait for an array that is gone. */
+/* Only for requests on all maps: a node that returns must not have to wait for a failed array. */
 static bool can_do_without(const struct reservation_run *run)
 {
 	switch (run->order.verb) {
@@ -224,14 +227,16 @@ static bool can_do_without(const struct reservation_run *run)
 	return false;
 }
 
-/* Just after its start a node may have no path yet: then it is to join all the same. */
+/* Right after it starts, a node may have no path yet. It must still try to join. */
 static bool joins(const struct reservation_run *run)
 {
 	return run->order.verb == DSM_RESERVATION_JOIN ||
 	       run->order.verb == DSM_RESERVATION_UNFENCE;
 }
 
-/* True: the order is done without this unit, which was told. */
+/*
+ * Returns true, and reports it, if the request skips this LUN because it is optional and missing.
+ */
 static bool do_without(struct reservation_run *run, const struct map *map)
 {
 	if (!can_do_without(run) || !reservation_is_missing(map))
@@ -246,14 +251,17 @@ static bool do_without(struct reservation_run *run, const struct map *map)
 	return true;
 }
 
-/* ---- one order after the other ---- */
+/* ---- serializing requests ---- */
 
 int reservation_may_begin(const struct reservation *reservation, struct fault *fault)
 {
 	const struct reservation_run *run = reservation->run;
 	char order[64] = "a SCSI-2 reservation";
 
-	/* A fence that is tried again by itself: nobody who gives an order can know when. */
+	/*
+	 * Queue behind an automatic retry of a fence, because the requester cannot know when those
+	 * run.
+	 */
 	if (!dsm_reservation_ordered(reservation->unit) ||
 	    (run && run->catches_up && !reservation->next_run))
 		return 0;
@@ -263,7 +271,7 @@ int reservation_may_begin(const struct reservation *reservation, struct fault *f
 			 run ? " by " : "", run ? run->who : "");
 }
 
-/* ---- on each map ---- */
+/* ---- running on each map ---- */
 
 static void begin_map(struct reservation_run *run, struct map *map)
 {
@@ -297,7 +305,7 @@ static void begin_map(struct reservation_run *run, struct map *map)
 	reservation_feed(map->reservation, &event);
 }
 
-/* The order before it has ended. */
+/* Starts the queued request. Call when the previous one has completed. */
 static void begin_next(struct reservation *reservation)
 {
 	struct reservation_run *run = take(reservation->next_run);
@@ -326,7 +334,7 @@ static struct reservation *find_running(const struct reservation_run *run, size_
 	return map && map->reservation && map->reservation->run == run ? map->reservation : NULL;
 }
 
-/* Whose turn it is to take the key away; NULL: nobody's, for now. */
+/* Returns the reservation that may preempt next, or NULL if none may yet. */
 static struct reservation *choose_next(const struct reservation_run *run)
 {
 	const uint64_t waited_ms = manager_now_ms(run->manager) - run->begun_ms;
@@ -350,7 +358,10 @@ static struct reservation *choose_next(const struct reservation_run *run)
 	return find_running(run, next);
 }
 
-/* Its last path is gone, and nothing was heard for as long as nodes wait for each other. */
+/*
+ * Stops waiting for optional LUNs that have no path, and have not responded for
+ * DSM_FENCE_NO_PATH_MS.
+ */
 static void give_up_missing(struct reservation_run *run)
 {
 	struct dsm_reservation_event end = { .kind = DSM_RESERVATION_GO, .error = -ENODATA };
@@ -371,7 +382,7 @@ static void give_up_missing(struct reservation_run *run)
 	}
 }
 
-/* At the end of everything the run is over. */
+/* Starts the next preempts. Completes and frees @run when all maps have finished. */
 static void advance(struct reservation_run *run)
 {
 	struct dsm_reservation_event go = { .kind = DSM_RESERVATION_GO };
@@ -416,7 +427,7 @@ void reservation_on_turn(struct reservation *reservation)
 		advance(reservation->run);
 }
 
-/* This node has lost: hands off the rest. */
+/* This node has lost the race and is fenced itself. Cancel the request on the remaining LUNs. */
 static void call_off(struct reservation_run *run)
 {
 	struct dsm_reservation_event stay = { .kind = DSM_RESERVATION_GO, .error = -ECANCELED };
@@ -464,7 +475,7 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 	}
 	if (run->catches_up)
 		compare_with_last(run, reservation, fault);
-	/* What was read for the order may show that it was not about this unit. */
+	/* The keys that were read for the request may show that it does not apply to this LUN. */
 	if (!untouched &&
 	    (!fault || !(pass_by(run, reservation) ||
 			 (fault->code == -ENODATA && do_without(run, reservation->map))))) {
@@ -527,7 +538,7 @@ void reservation_leave_run(struct reservation *reservation)
 		leave_run(reservation);
 }
 
-/* ---- the whole order ---- */
+/* ---- starting a request ---- */
 
 static bool is_unreached(const struct manager *manager, const char *target)
 {
@@ -552,7 +563,10 @@ static bool is_awaited(const struct manager *manager, const struct map_record *r
 	return false;
 }
 
-/* Of units that this node was in before its start nothing but the record is there. */
+/*
+ * Stores pending fences for optional LUNs that this node had joined, but has not reached since it
+ * started.
+ */
 static void leave_records_open(struct reservation_run *run)
 {
 	struct map_record *record;
@@ -574,7 +588,10 @@ static bool is_first_of_target(const struct nexus *nexus)
 	return first == nexus;
 }
 
-/* The victim may write to units there, and we do not know them. */
+/*
+ * Fails for each required target that was never reached: the node to fence may write to unknown
+ * LUNs there.
+ */
 static void tell_unreached(struct reservation_run *run)
 {
 	const struct fault fault = { .code = -ENODATA,
@@ -588,7 +605,7 @@ static void tell_unreached(struct reservation_run *run)
 			tell(run, nexus->target, NULL, &fault);
 }
 
-/* Also when reservations are not in use any more, this node can take its keys away. */
+/* Lets this node unregister its keys even if reservations are no longer configured. */
 static void revive(struct manager *manager, const char *name)
 {
 	const struct map *only = name ? map_find(manager, name) : NULL;
@@ -599,7 +616,10 @@ static void revive(struct manager *manager, const char *name)
 			reservation_revive(map);
 }
 
-/* A fence over all units: which is first matters, and so does what cannot be seen. */
+/*
+ * Prepares a fence of all LUNs: enforces their order, and accounts for those that cannot be
+ * reached.
+ */
 static void prepare_race(struct reservation_run *run)
 {
 	const char *arbiter = run->manager->setup.config->reservation.arbiter;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* reservation=scsi2: orders that come from SCSI-2 commands, and who waits for their answer. */
+/*
+ * With reservation = scsi2, translates SCSI-2 reservation commands to persistent reservation
+ * requests.
+ */
 #include <errno.h>
 
 #include "base/cleanup.h"
@@ -14,8 +17,8 @@ bool reservation_is_scsi2(const struct reservation *reservation)
 }
 
 /*
- * A node that is in and does not own the unit is about to leave: nothing may be written. Nor while
- * somebody else may write who was told to be fenced.
+ * A registered node that does not hold the SCSI-2 reservation is about to unregister, and must not
+ * write. Writes are also blocked while a node that was reported as fenced may still have access.
  */
 bool reservation_lets_write(const struct reservation *reservation)
 {

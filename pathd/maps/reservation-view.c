@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reservations as people and the rest of the manager see them: read without asking any unit. */
+/* Reports the cached state of reservations to the manager and the API. Sends no SCSI commands. */
 #include <json-c/json.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "manager/describe.h"
 #include "reservation.h"
 
-/* ---- what the rest of the manager asks ---- */
+/* ---- queries for the manager ---- */
 
 const char *reservation_missing(const struct map *map)
 {
@@ -64,7 +64,10 @@ const char *reservation_obstacle(const struct map *map, enum dsm_reservation_sta
 	*state = view.state;
 	switch (view.state) {
 	case DSM_RESERVATION_STATE_LEFT:
-		/* Whoever reserves the unit himself brings the key along. */
+		/*
+		 * With scsi2 this state is normal: the key is registered when a client reserves the
+		 * LUN.
+		 */
 		return map->config->reservation == CONFIG_PROTECTION_SCSI2 ||
 				       map->state == MANAGER_MAP_OK
 			       ? NULL
@@ -108,7 +111,7 @@ bool reservations_pending(const struct manager *manager)
 	return false;
 }
 
-/* ---- for people ---- */
+/* ---- descriptions for the API ---- */
 
 const char *reservation_state_name(enum dsm_reservation_state state)
 {
@@ -246,7 +249,9 @@ static void put_lists(struct json_object *out, const struct map *map,
 		      const struct dsm_reservation_view *unit)
 {
 	const struct reservation *reservation = map->reservation;
-	/* Where ours was taken away, peers are still known by the node's ids. */
+	/*
+	 * If the record has no key, use the key derived from the node's IDs to recognize its peers.
+	 */
 	const uint64_t own = unit->record->key != 0 ? unit->record->key : map->manager->node.key;
 	struct json_object *keys = json_object_new_array();
 	struct json_object *paths = json_object_new_array();

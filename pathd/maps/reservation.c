@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A protected map's reservation: what happens to its paths goes in, the gate comes out. */
+/*
+ * Connects a map to its reservation state machine: passes it path events, and enables the paths
+ * that it allows.
+ */
 #include "reservation.h"
 
 #include <errno.h>
@@ -13,7 +16,7 @@
 #include "task.h"
 #include "manager/timer.h"
 
-/* ---- what comes out ---- */
+/* ---- actions of the state machine ---- */
 
 static enum manager_event_level level_of(enum dsm_reservation_state state)
 {
@@ -37,7 +40,7 @@ static enum manager_event_level level_of(enum dsm_reservation_state state)
 	return MANAGER_EVENT_NOTICE;
 }
 
-/* What ends it, where an option does. */
+/* Returns a suggested fix to append to the event text, or "". */
 static const char *remedy_of(const struct map *map, enum dsm_reservation_state state)
 {
 	if (state == DSM_RESERVATION_STATE_LOST && map->manager->setup.config->reservation.rejoin)
@@ -51,7 +54,10 @@ static const char *remedy_of(const struct map *map, enum dsm_reservation_state s
 	return "";
 }
 
-/* No unit tells who took our key away; but that node is in now, if it has not left. */
+/*
+ * Lists the registered nodes. A LUN does not report who preempted a key, but it is probably one of
+ * them.
+ */
 static void name_peers(const struct reservation *reservation, uint64_t own, char text[100])
 {
 	const char *before = "";
@@ -66,7 +72,7 @@ static void name_peers(const struct reservation *reservation, uint64_t own, char
 	}
 }
 
-/* Steps on the way are told by where they lead. */
+/* Logs a state change. JOINING and LEAVING are skipped, because the resulting state is logged. */
 static void log_state(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
@@ -98,14 +104,17 @@ static void log_state(struct reservation *reservation)
 	else if (reservation->lost_ms == 0)
 		reservation->lost_ms = manager_now_ms(map->manager);
 	reservation_end_absences(reservation);
-	map_touch(map); /* a new one has waited for this */
+	map_touch(map); /* a new map may have been waiting for the join */
 	if (view.state != DSM_RESERVATION_STATE_UNKNOWN && !reservation->settled) {
 		reservation->settled = true;
 		manager_settle_soon(map->manager);
 	}
 }
 
-/* A path that is let in anew is forgiven what it was taken out for. */
+/*
+ * Enables or disables each path. Incrementing ->admission makes the data plane clear earlier
+ * failures.
+ */
 static void apply_gate(struct reservation *reservation)
 {
 	struct path *path;
@@ -188,7 +197,7 @@ static int by_key(const void *a, const void *b)
 	return first->key < second->key ? -1 : first->key > second->key;
 }
 
-/* Each key once, for people. */
+/* Caches the result of READ KEYS: each distinct key with its number of registrations. */
 static void keep_keys(struct reservation *reservation, const uint8_t *data, size_t length)
 {
 	struct manager_reservation_key *keys;
@@ -247,9 +256,12 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 	reservation_follow_gate(reservation);
 }
 
-/* ---- life ---- */
+/* ---- configuration, creation and destruction ---- */
 
-/* Each key is written down before it is used: a map that has the state folder would wait for itself. */
+/*
+ * System maps are excluded: a key is stored before use, which would deadlock if the map held the
+ * database.
+ */
 bool reservation_wanted(const struct manager *manager, const struct config_map *config,
 			const struct map_record *record)
 {
@@ -263,8 +275,8 @@ static bool is_wanted(const struct map *map)
 }
 
 /*
- * A unit that has forgotten all keys does not know any more who was fenced. This node may have been,
- * and its other units know: by then each of them was read again.
+ * A LUN that has lost all keys no longer shows which nodes were fenced. If this node was, its other
+ * LUNs show that, so wait one check interval until all of them have been reread.
  */
 static bool may_rejoin(const struct map *map)
 {
@@ -281,7 +293,7 @@ static bool may_rejoin(const struct map *map)
 	return true;
 }
 
-/* Zeroed first, so that two can be compared whole. */
+/* Zeroes @out first, so that configurations can be compared with memcmp(). */
 static void read_config(const struct map *map, struct dsm_reservation_config *out)
 {
 	const struct config_reservation *config = &map->manager->setup.config->reservation;
@@ -290,7 +302,7 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 
 	memset(out, 0, sizeof(*out));
 	out->key = map->manager->node.key;
-	if (out->key == 0) /* of one that ends */
+	if (out->key == 0) /* reservations are no longer configured: use the stored key */
 		out->key = map->record->reservation.key;
 	out->type = config->type;
 	out->reserve = config->reserve;
@@ -308,7 +320,7 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 		out->type = quirks->type;
 	if (map->config->reservation != CONFIG_PROTECTION_SCSI2)
 		return;
-	/* Keys are there only while somebody above has reserved the unit. */
+	/* Keys are registered only while a client holds the SCSI-2 reservation. */
 	out->type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
 	out->reserve = false;
 	out->join = false;
@@ -367,7 +379,10 @@ static struct reservation *reservation_new(struct map *map)
 		return NULL;
 	}
 	read_config(map, &reservation->config);
-	/* What the last daemon had in use is there before its sessions are taken over. */
+	/*
+	 * A LUN that the previous daemon was using in this boot has not been missing, but is being
+	 * adopted.
+	 */
 	reservation->may_be_missing = map_record_may_be_missing(map->manager, map->record);
 	reservation->returns = reservation->may_be_missing &&
 			       (!map->manager->adoption.running ||
@@ -378,7 +393,7 @@ static struct reservation *reservation_new(struct map *map)
 	return reservation;
 }
 
-/* ---- what goes in ---- */
+/* ---- events for the state machine ---- */
 
 static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 {
@@ -399,7 +414,7 @@ static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 	memcpy(out->isid, nexus->isid->bytes, sizeof(out->isid));
 }
 
-/* Who it is must be known on this attachment; whether it is in service does not matter. */
+/* A path is up if its WWID is verified on the current connection, even if it is not in service. */
 static void tell_path(struct reservation *reservation, struct path *path)
 {
 	const bool up = path->dsm.verified && path->nexus->number != 0 &&
@@ -413,7 +428,7 @@ static void tell_path(struct reservation *reservation, struct path *path)
 	if (nexus == path->reserved_nexus)
 		return;
 	path->reserved_nexus = nexus;
-	path->registered = reservation->ends; /* else apply_gate() says when it is again */
+	path->registered = reservation->ends; /* otherwise update_path_access() enables it again */
 	if (up)
 		fill_path(path, &event.path);
 	reservation_feed(reservation, &event);
@@ -479,7 +494,7 @@ void reservation_revive(struct map *map)
 	map_touch(map);
 }
 
-/* Paths that come back later may still have a key. */
+/* Paths that are down may still have a key, which must be unregistered when they return. */
 static bool goes_on_leaving(const struct map *map)
 {
 	const struct dsm_reservation_record *record = &map->record->reservation;
@@ -510,7 +525,7 @@ void reservation_follow(struct map *map)
 	follow_config(map->reservation);
 	reservation_follow_absence(map->reservation);
 	tell_paths(map->reservation);
-	if (map->in_service == 0) /* an order that waits for it need not any more */
+	if (map->in_service == 0) /* a fence need not wait for this LUN any longer */
 		reservation_on_turn(map->reservation);
 }
 
@@ -519,7 +534,7 @@ void reservation_on_rule(struct path *path, uint32_t number, const struct dsm_ru
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_SUSPECT,
 		.path = { .id = path->id, .nexus = number },
-		/* What a check meets says nothing about reads and writes. */
+		/* A conflict on a path check does not show that reads and writes would conflict. */
 		.conflict = rule->status == SCSI_RESERVATION_CONFLICT &&
 			    rule->commands != DSM_COMMAND_PROBE,
 		.preempted = rule->action == DSM_ACTION_PREEMPT_UA,

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The reservation of one protected map: feeds the machine of the DSM with the map's paths and does
- * what it asks for. Files: reservation.c (events and the gate), reservation-command.c (its SCSI
- * commands), reservation-choose.c (which maps an order is about), reservation-run.c (orders over
- * several maps), reservation-fences.c (what is kept of fences), reservation-outcast.c (fences that
- * others have left open), reservation-scsi2.c (orders that come from SCSI-2 commands), reservation-view.c.
+ * The persistent reservation of one map. This code passes the map's paths to the state machine in
+ * dsm-reservation.h, and executes its actions.
+ * - reservation.c: handles events, and enables or disables paths
+ * - reservation-command.c: sends the SCSI commands
+ * - reservation-choose.c: selects the maps that a request applies to
+ * - reservation-run.c: runs a request on several maps
+ * - reservation-fences.c: stores fences
+ * - reservation-outcast.c: detects fences that other nodes have left pending
+ * - reservation-scsi2.c: translates SCSI-2 commands to requests
+ * - reservation-view.c: reports the state
  */
 #pragma once
 
@@ -19,155 +24,196 @@ struct json_object;
 struct reservation_run;
 struct task;
 
-/** With reservation=scsi2: the translation, and whom it answers. */
+/**
+ * With reservation = scsi2: the state of the translation, and the caller that waits for its result.
+ */
 struct reservation_above {
 	struct dsm_scsi2 scsi2;
-	manager_scsi_fn done; /* NULL: nobody waits */
+	manager_scsi_fn done; /* NULL: no command is pending */
 	void *owner;
 };
 
 struct reservation {
 	struct map *map;
 	struct dsm_reservation_config config;
-	struct dsm_reservation *unit; /* owned */
+	struct dsm_reservation *unit; /* the state machine; owned */
 	sd_event_source *timer;
-	struct task *task;           /* the command that is out; or NULL */
-	struct reservation_run *run;       /* whose order runs; or NULL */
-	struct reservation_run *next_run;  /* whose order comes after that; or NULL */
+	struct task *task;           /* the outstanding command, or NULL */
+	struct reservation_run *run;       /* the running request, or NULL */
+	struct reservation_run *next_run;  /* the request queued after it, or NULL */
 	struct manager_reservation_key *keys; /* as last read; owned */
 	size_t key_count;
-	uint64_t keys_ms; /* when */
-	struct store_keys before; /* when the last order began */
-	bool noted;               /* that is so */
-	uint64_t catch_up_ms;     /* when an open fence may be tried again */
-	char catch_up_failure[FAULT_TEXT_MAX]; /* why it was not done the last time; "" */
-	bool may_be_missing; /* as map_record_may_be_missing() last said */
-	bool returns;     /* it may be missing, and was not used since it was */
-	uint64_t back_ms; /* since then it is not missing any more; 0: it is */
-	uint64_t outcast; /* the last one that was told, see reservation_find_outcast() */
+	uint64_t keys_ms; /* when ->keys was read */
+	struct store_keys before; /* the keys when the last request began */
+	bool noted;               /* ->before is valid for that request */
+	uint64_t catch_up_ms;     /* earliest time to retry a pending fence */
+	char catch_up_failure[FAULT_TEXT_MAX]; /* error of the last retry, or "" */
+	bool may_be_missing; /* cached result of map_record_is_optional() */
+	bool returns;     /* the LUN is optional, and has not been used since it was missing */
+	uint64_t back_ms; /* when the missing LUN reappeared; 0: it is still missing */
+	uint64_t outcast; /* last logged result of reservation_find_fenced_peer() */
 	enum dsm_reservation_state logged;
-	uint64_t lost_ms; /* since then the unit is known to have forgotten all keys; 0: it has not */
+	uint64_t lost_ms; /* when the LUN was found to have lost all keys; 0: it has not */
 	struct reservation_above above;
-	bool lets_write; /* as paths were last told, see reservation_lets_write() */
+	bool lets_write; /* reservation_allows_writes(), as last applied to the paths */
 	bool settled; /* it is known whether the paths may be used */
-	bool ends; /* nobody wants it any more: it takes our keys away and holds no I/O back */
+	bool ends; /* no longer configured: it only unregisters keys, and blocks no I/O */
 };
 
 /* reservation.c */
-/** Feed an event and do what comes of it. */
+/** Passes @event to the state machine and executes the resulting actions. */
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event);
 
-/** Let paths in or out, if that has changed beside the machine. */
+/** Enables or disables the paths if the result of reservation_allows_writes() has changed. */
 void reservation_follow_gate(struct reservation *reservation);
 
-/** Is a key of ours left on the unit of a map that is not protected any more? */
+/**
+ * Returns whether this node may still have a key on the LUN of a map that no longer uses
+ * reservations.
+ */
 bool reservation_is_left_over(const struct map *map);
-/** Make such a map a reservation for a LEAVE; it goes with the last key. */
+/** Creates a reservation for such a map, to run a LEAVE request. It is freed with the last key. */
 void reservation_revive(struct map *map);
 
 /* reservation-view.c */
-/** As the interface writes it. */
+/** Returns the name of @state in the Varlink API. */
 const char *reservation_state_name(enum dsm_reservation_state state);
 
 /* fence-views.c */
-/** A member of 16 digits; "" for 0. */
+/** Adds @key to @out as 16 hexadecimal digits, or as "" if it is 0. */
 void reservation_put_key(struct json_object *out, const char *name, uint64_t key);
-/** Of type ReservationKey. @own: tells whose it is, see reservation_key_owner() */
+/** Returns a ReservationKey object. @own: this node's key; see reservation_key_owner() */
 struct json_object *reservation_describe_key(uint64_t key, uint32_t registrations, uint64_t own);
 
 /* reservation-command.c */
-/** Execute the machine's command; its end comes as an event. */
+/** Sends the state machine's command, and passes the result back to it as an event. */
 void reservation_execute(struct reservation *reservation);
 
 /* reservation-fences.c */
-/** A fence as it was ordered. */
+/** A fence request. */
 struct reservation_fence {
-	uint64_t victim; /* its key */
-	const char *who; /* wants it */
+	uint64_t victim; /* key of the node to fence */
+	const char *who; /* the requester */
 	uint64_t ordered_us;
 };
 /**
- * The keys were read: the first look after an order began is kept for its certificate, and a fence is
- * over when its victim has a key again.
+ * Updates the stored fences after the keys were read. A fence is lifted when its node has a key
+ * again. Also saves the first result after a request began, for the record of a fence.
  */
 void reservation_note_keys(struct reservation *reservation);
-/** The last order was this one, and is done. */
+/** Stores that the last request, the fence @done, has completed with the result @text. */
 void reservation_certify(struct reservation *reservation, const struct reservation_fence *done,
 			 const char *text);
-/** Has this node taken that key away there, and it never came back? Then its owner used the unit, too. */
+/**
+ * Returns whether this node preempted @victim on the LUN, and the key has not been registered
+ * since. If so, the fenced node also used the LUN.
+ */
 bool reservation_has_fenced(const struct map_record *record, uint64_t victim);
-/** Has an administrator said so of the unit, or of all targets that have shown it? */
+/**
+ * Returns whether the LUN, or all targets that have presented it, are configured as optional for
+ * fencing.
+ */
 bool map_record_may_be_missing(const struct manager *manager, const struct map_record *record);
-/** And no path leads to it now? */
+/** Returns whether the map is optional for fencing, and has no path in service. */
 bool reservation_is_missing(const struct map *map);
-/** The unit is not used from now on before the fence is done. @done: as manager_store(). */
+/**
+ * Stores a fence as pending. The LUN is not used until it completes. @done: as for manager_store()
+ */
 int reservation_leave_open(struct manager *manager, struct map_record *record,
 			   const struct reservation_fence *order, store_done_fn done, void *owner,
 			   struct fault *fault);
-/** It was not complete for other reasons: nobody has been told that it is done. */
+/**
+ * Cancels the pending fences of a request that failed as a whole, and so was not reported as
+ * complete.
+ */
 void reservation_take_back(struct manager *manager, const struct reservation_fence *order);
-/** NULL: none is open. Valid until the next one. */
+/** Returns a pending fence, or NULL. The pointer is valid until a fence is added to @record. */
 const struct store_fence *reservation_open_fence(const struct manager *manager,
 						 const struct map_record *record);
-/** Carry an open fence out if that is possible now. */
+/** Executes a pending fence, if that is possible now. */
 void reservation_catch_up(struct reservation *reservation);
-/** An administrator wants the unit without that. */
+/** Cancels the LUN's pending fences, because the administrator @who has forced a join. */
 void reservation_give_up_fences(struct reservation *reservation, const char *who);
-/** This node was fenced, @by: "node 2 or node 3"; it is in again. */
+/** Record that this node was fenced, or has joined again. @by: for example "node 2 or node 3" */
 void reservation_note_fenced(struct reservation *reservation, const char *by);
 void reservation_note_joined(struct reservation *reservation);
 
 /* reservation-outcast.c */
 /**
- * The unit has been missing: the key of a node that was perhaps fenced without it; 0: there is none, or
- * the unit is in use again.
+ * Returns the key of a node that may have been fenced while this LUN was missing. Returns 0 if
+ * there is none, or if the LUN has been used since it reappeared.
  */
 uint64_t reservation_find_outcast(const struct reservation *reservation);
-/** It is back, and one that can tell comes in a moment, as after a start. */
+/**
+ * Returns whether a LUN that has reappeared must wait for a required LUN that can show which nodes
+ * are fenced, and that is expected shortly. This is typical after a start.
+ */
 bool reservation_awaits_judge(const struct reservation *reservation);
-/** Is the unit missing, or back? */
+/** Tracks whether an optional LUN is missing or has reappeared. */
 void reservation_follow_absence(struct reservation *reservation);
-/** Keys of @read were read, or it was joined: perhaps they tell that a node on another unit is no outcast. */
+/**
+ * Rechecks all LUNs that have reappeared, because the keys or the state of @read were updated. They
+ * may show that a suspected node is not fenced.
+ */
 void reservation_end_absences(const struct reservation *read);
 
 /* reservation-scsi2.c */
 bool reservation_is_scsi2(const struct reservation *reservation);
-/** False: keys or not, a SCSI-2 reservation is not ours yet, or a fence is open. */
+/**
+ * Returns false if writes must wait even on registered paths: a fence is or may be pending, or this
+ * node does not hold the SCSI-2 reservation yet.
+ */
 bool reservation_lets_write(const struct reservation *reservation);
-/** The order of a translated command has ended. */
+/** Continues a translated SCSI-2 command after its request has completed. */
 void reservation_on_translated(struct reservation *reservation);
-/** False: the command is none of reservations, and goes to the unit. */
+/**
+ * Translates a SCSI-2 reservation command or reset. Returns false if @command must be sent to the
+ * LUN.
+ */
 bool reservation_translate(struct reservation *reservation,
 			   const struct manager_scsi_command *command, manager_scsi_fn done,
 			   void *owner);
-/** The map has ended: nobody waits any more. */
+/** Fails a pending SCSI-2 command. Call when the reservation is freed. */
 void reservation_leave_above(struct reservation *reservation);
 
 /* scsi.c */
-/** An answer of our own; @key and @asc with CHECK CONDITION. */
+/**
+ * Completes a pass-through command without sending it. @key and @asc are used with CHECK CONDITION.
+ */
 void scsi_answer(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, void *owner);
 
 /* reservation-choose.c */
-/** Does it take another node's key away? */
+/** Returns whether the request preempts another node's key. */
 bool reservation_is_fence(const struct dsm_reservation_order *order);
 bool reservation_is_arbiter(const struct map *map);
-/** Was @key there when the keys were read? */
+/** Returns whether @key was registered when the keys were last read. */
 bool reservation_has_key(const struct reservation *reservation, uint64_t key);
-/** Units of others are theirs whatever is ordered on all, and a fence needs a key of this node. */
+/**
+ * Returns whether a request for all maps skips this one. It skips LUNs that belong to other hosts,
+ * and a fence also skips LUNs on which this node is not registered.
+ */
 bool reservation_is_apart(const struct reservation *reservation,
 			  const struct dsm_reservation_order *order);
-/** What is forced on all was not meant for a unit that others use as well, or perhaps. */
+/**
+ * Returns whether a forced request must name this map explicitly, because hosts outside the cluster
+ * use the LUN or may use it.
+ */
 bool reservation_must_be_named(const struct reservation *reservation,
 			       const struct dsm_reservation_order *order);
-/** The maps of an order, in the order that all nodes have. @out: to be freed, also on failure. */
+/** Selects the maps of a request, sorted identically on all nodes. Free *@out, even on failure. */
 int reservation_choose(struct manager *manager, const struct manager_reservation_order *order,
 		       struct map ***out, size_t *count, struct fault *fault);
 
 /* reservation-run.c */
-/** Can an order be given now, or wait for the one that runs? Else -EALREADY, and which that is. */
+/**
+ * Returns 0 if a request can start or be queued now, or else -EALREADY with the running one in
+ * @fault.
+ */
 int reservation_may_begin(const struct reservation *reservation, struct fault *fault);
 void reservation_on_done(struct reservation *reservation);
-/** Something has changed: perhaps it, or the next one, may take a key away. */
+/**
+ * Advances a running fence after a state change: this LUN or the next may now be ready to preempt.
+ */
 void reservation_on_turn(struct reservation *reservation);
-/** The map has ended under its order. */
+/** Fails the running and the queued request of this map. Call when the reservation is freed. */
 void reservation_leave_run(struct reservation *reservation);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Target ports of other transports: disks that the kernel has without a login of ours. The plane
- * tells which ports there are and which units each has; everything else is as with a session.
+ * Target ports of transports other than iSCSI, whose disks the kernel provides without a login by
+ * pathd. The data plane reports the ports and their LUNs. Otherwise they are handled like sessions.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,9 +12,9 @@
 #include "maps.h"
 #include "pathd/log.h"
 
-/* ---- its units ---- */
+/* ---- LUNs ---- */
 
-/* Returns how many there are, or -1. */
+/* Returns the number of LUNs, or -1 if out of memory. The caller frees *@out. */
 static ssize_t read_luns(const struct nexus *nexus, uint64_t **out)
 {
 	const struct manager *manager = nexus->manager;
@@ -64,7 +64,7 @@ struct scsi_port *scsi_port_find(struct manager *manager, const char *name)
 	return NULL;
 }
 
-/* ---- life ---- */
+/* ---- creation and destruction ---- */
 
 static int adopt(struct scsi_port *port, uint32_t key, struct fault *fault)
 {
@@ -110,7 +110,7 @@ struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_foun
 	return NULL;
 }
 
-/* The plane tells it again when it has units again. */
+/* The data plane reports the port again when it has LUNs again. */
 void scsi_port_free(struct scsi_port *port)
 {
 	struct manager *manager = port->nexus.manager;

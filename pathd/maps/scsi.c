@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* SCSI commands from above: which may pass, and through which path. */
+/* SCSI pass-through for API clients: validates a command and chooses a path for it. */
 #include "manager/scsi.h"
 
 #include <errno.h>
@@ -15,14 +15,14 @@
 
 #define TIMEOUT_MS 30000
 
-/** One on its way to the unit. */
+/** An outstanding pass-through command. */
 struct scsi_pass {
 	struct list node; /* in manager->scsi_passes */
 	struct plane_command command;
 	struct manager *manager;
-	uint32_t number; /* of the nexus, when it was sent */
-	bool looks;  /* at a LUN of a session: the kernel may make a disk for that, */
-	bool at_all; /* or for each LUN, where it has none to ask for their list */
+	uint32_t number; /* nexus->number when it was sent */
+	bool looks;  /* sent to a session and LUN, not a map: the kernel may create a disk */
+	bool at_all; /* REPORT LUNS without any disk: the kernel may create all disks */
 	manager_scsi_fn done;
 	void *owner;
 	uint8_t data[];
@@ -51,7 +51,7 @@ static void end_look(const struct scsi_pass *pass, const struct plane_result *re
 	units_end_looked_at(nexus, pass->at_all ? NULL : &pass->command.lun);
 }
 
-/* A unit tells its news once, to whichever command comes first. */
+/* A LUN reports a unit attention only once, to any command, so the path must process this one. */
 static void pass_on_attention(const struct scsi_pass *pass, const struct plane_result *result)
 {
 	struct nexus *nexus = nexus_by_id(pass->manager, pass->command.session_id);
@@ -101,7 +101,7 @@ void scsi_passes_free(struct manager *manager)
 	}
 }
 
-/* Any whose unit is known for sure: the unit itself says what is allowed. */
+/* Returns any verified path. It need not be usable for I/O: the LUN decides what it accepts. */
 static const struct path *choose_path(const struct map *map)
 {
 	const struct path *path;
@@ -159,9 +159,9 @@ static int pass_on(const struct nexus *nexus, uint64_t lun, const struct manager
 	return 0;
 }
 
-/* ---- what may pass ---- */
+/* ---- validation ---- */
 
-/* By the group code of the first byte. SPC-4, "Operation code". */
+/* Returns the CDB length from the group code of the opcode. SPC-4, "Operation code". */
 static size_t block_length(uint8_t opcode)
 {
 	static const uint8_t lengths[8] = { 6, 10, 10, 0, 16, 12, 0, 0 };
@@ -202,7 +202,7 @@ static int check(const struct manager_scsi_command *command, struct fault *fault
 	return 0;
 }
 
-/* Reservations of this map are the daemon's: nobody else changes them, nor needs to read them. */
+/* pathd manages this map's reservations. Clients must not change them, and need not read them. */
 static bool is_ours(const struct map *map, const struct manager_scsi_command *command)
 {
 	return map->reservation && !command->reset &&
@@ -249,7 +249,10 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	return pass_on(path->nexus, path->lun, command, done, owner, fault);
 }
 
-/* Nobody has verified whose unit is there: so nothing of its data, and nothing that changes it. */
+/*
+ * The LUN's identity is not verified, so allow only commands that neither read its data nor change
+ * it.
+ */
 static bool is_question(const struct manager_scsi_command *command)
 {
 	if (command->reset || command->data_out_length > 0)
@@ -282,7 +285,7 @@ static int send_to_lun(struct manager *manager, const struct manager_scsi_comman
 						 "luns; all else goes to its map");
 	if (nexus->number == 0)
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in now", nexus->id);
-	units_follow_disks(nexus); /* those that are there by now are somebody's wish */
+	units_follow_disks(nexus); /* disks that exist before this query count as attached */
 	if (command->cdb[0] == SCSI_REPORT_LUNS && !list_empty(&nexus->paths) &&
 	    nexus->state == MANAGER_SESSION_UP && !nexus->doubted)
 		doubt_hear(nexus);

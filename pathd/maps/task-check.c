@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The check of a path: is the unit there, do its data come where that is asked for, and is it still
- * the same one? Another may have got its LUN, and a target need not say so. All questions go out in
- * one volley: where LUNs have changed, I/O waits for the answers. Volleys of a nexus take turns: behind
- * those of a thousand other units, the time for an answer would be over before the question is sent.
+ * The path check. It tests that the LUN is ready, optionally that it can be read, and that its WWID
+ * is unchanged: a target can reuse a LUN number without notice. The commands of one check are sent
+ * as a batch, because I/O waits for the result after a LUN change.
+ *
+ * Each nexus limits its concurrent checks. Otherwise a command could time out before it is sent,
+ * queued behind those of a thousand other LUNs.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +16,7 @@
 
 #define SERIAL_BYTES 252
 #define LATE_US (CHECK_TIMEOUT_MS * 1000 / 5)
-#define ROUNDS_MAX 8 /* our limit: so often a doubt may come while the unit is asked */
+#define ROUNDS_MAX 8 /* our limit: repetitions of a check due to further LUN changes */
 
 struct question {
 	struct plane_command command;
@@ -25,15 +27,15 @@ struct question {
 
 struct questions {
 	struct question ready;
-	struct question page_83, page_80; /* of those that the unit had before */
-	size_t out;                       /* not answered yet */
-	bool is_recheck;                  /* they have their turn in that line */
+	struct question page_83, page_80; /* sent only if the LUN provided them before */
+	size_t out;                       /* outstanding commands */
+	bool is_recheck;                  /* queued in nexus->rechecks, not ->checks */
 	uint64_t sent_us;
 	uint8_t data_83[DSM_PROBE_PAGE_83_MAX];
 	uint8_t data_80[SERIAL_BYTES];
 };
 
-/* ---- the questions ---- */
+/* ---- sending the commands ---- */
 
 static void on_all_answered(struct task *task);
 static void end_turn(const struct task *task);
@@ -111,7 +113,10 @@ static void send_questions(struct task *task)
 	questions->page_83.asked = false;
 	questions->page_80.asked = false;
 	prepare(task, &questions->ready, NULL, 0);
-	/* A thousand units repeat what the first one said: that is no reason to ask all of them again. */
+	/*
+	 * During a revalidation, each LUN repeats the same unit attention. That must not start a
+	 * new one.
+	 */
 	questions->ready.command.bring_up = is_doubted(task);
 	questions->ready.command.cdb_length =
 		(uint8_t)scsi_cdb_test_unit_ready(questions->ready.command.cdb);
@@ -128,7 +133,7 @@ static void send_questions(struct task *task)
 	ask(task, &questions->page_80, false);
 }
 
-/* ---- taking turns ---- */
+/* ---- limiting concurrent checks ---- */
 
 static void give_turns(struct check_line *line)
 {
@@ -147,7 +152,10 @@ static struct check_line *line_of(struct nexus *nexus, const struct task *task)
 	return task->questions->is_recheck ? &nexus->rechecks : &nexus->checks;
 }
 
-/* Units that hang are asked again and again, and keep each turn to its end: not in front of the others. */
+/*
+ * Hanging LUNs are rechecked repeatedly and hold a slot until they time out, so they get a separate
+ * queue.
+ */
 static void await_turn(struct task *task)
 {
 	const struct dsm_rule *failed_by = task->path->dsm.rule;
@@ -161,8 +169,9 @@ static void await_turn(struct task *task)
 }
 
 /*
- * At a target that is short of time each question waits for all others, and those that its command window has no
- * room for are passed again and again: with fewer at once, none is taken for lost.
+ * Lowers the limit while responses are slow. On an overloaded target each command waits for all
+ * others, and those outside its command window are overtaken repeatedly. Fewer checks avoid false
+ * timeouts.
  */
 static void count_answer(struct check_line *line, bool late)
 {
@@ -173,7 +182,7 @@ static void count_answer(struct check_line *line, bool late)
 		line->narrowed--;
 }
 
-/* Also of an orphan: its questions have been in the way until now. */
+/* Also called for an orphaned task, because its commands have occupied the slot until now. */
 static void end_turn(const struct task *task)
 {
 	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
@@ -190,7 +199,7 @@ static void end_turn(const struct task *task)
 	give_turns(line);
 }
 
-/* ---- the answers ---- */
+/* ---- evaluating the responses ---- */
 
 static void end_check(struct task *task, const struct dsm_rule *rule, bool other_unit)
 {
@@ -207,14 +216,14 @@ static bool was_lost(const struct question *question)
 	return question->asked && question->outcome.transport != DSM_TRANSPORT_DELIVERED;
 }
 
-/* False also when a page was refused: then all of the unit is read again, with patience. */
+/* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
 static bool is_still(const struct task *task)
 {
 	const struct questions *questions = task->questions;
 	const struct question *page_83 = &questions->page_83;
 	const struct question *page_80 = &questions->page_80;
 
-	if (!page_83->asked && !page_80->asked) /* it never said anything */
+	if (!page_83->asked && !page_80->asked) /* the LUN has no identifiers */
 		return true;
 	if ((page_83->asked && page_83->outcome.status != SCSI_GOOD) ||
 	    (page_80->asked && page_80->outcome.status != SCSI_GOOD))
@@ -224,7 +233,7 @@ static bool is_still(const struct task *task)
 				 page_80->asked ? page_80->transferred : 0);
 }
 
-/* Whoever answers has said who it is, also where it takes no I/O now. */
+/* A LUN that responds can confirm its WWID, even if it accepts no I/O at the moment. */
 static void conclude(struct task *task, const struct dsm_rule *rule)
 {
 	const struct questions *questions = task->questions;
@@ -246,15 +255,15 @@ static void conclude(struct task *task, const struct dsm_rule *rule)
 	}
 }
 
-/* An attention on the way. Returns true when the path did not live on. */
+/* Passes an event such as a unit attention to the path. Returns true if the path was freed. */
 static bool tell_rule(struct task *task, const struct dsm_rule *rule)
 {
 	return !path_on_rule(task->path, task->number, rule, false);
 }
 
 /*
- * A controller that does not own the unit answers all but reads and writes. The kernel does not say what
- * made it fail a path, so that may have been it.
+ * A controller that does not own the LUN accepts all commands except reads and writes. The kernel
+ * does not report why it failed a path, so that may have been the cause.
  */
 static bool may_be_refused(const struct dsm_path *dsm)
 {
@@ -262,7 +271,7 @@ static bool may_be_refused(const struct dsm_path *dsm)
 				  dsm->rule->transport == DSM_TRANSPORT_PATH_FAILED);
 }
 
-/* A block that fits, and an access state in which units let themselves be read. */
+/* A READ needs a block that fits the buffer, and normally an active ALUA state. */
 static bool wants_read(const struct path *path)
 {
 	const struct dsm_geometry *geometry = &path->dsm.unit.geometry;
@@ -291,7 +300,10 @@ static void send_read(struct task *task)
 		     CHECK_TIMEOUT_MS);
 }
 
-/* The unit's own errors are no matter of the path: it answered. */
+/*
+ * Returns whether the result is a response of the LUN itself, which does not count as a path
+ * failure.
+ */
 static bool unit_answered(const struct dsm_outcome *outcome, const struct dsm_rule *rule)
 {
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED || (rule->events & DSM_EVENT_ATTENTION))
@@ -313,7 +325,7 @@ static void on_read(struct task *task, const struct plane_result *result)
 	conclude(task, unit_answered(&outcome, rule) ? NULL : rule);
 }
 
-/* It has not said who it is, and not that it is another either: busy, or its queue is full. */
+/* A status such as BUSY or TASK SET FULL neither confirms nor contradicts the WWID. */
 static bool was_put_off(const struct question *question)
 {
 	return question->asked && question->outcome.transport == DSM_TRANSPORT_DELIVERED &&
@@ -341,7 +353,7 @@ static void on_all_answered(struct task *task)
 			conclude(task, NULL);
 			return;
 		}
-		/* I/O waits for who it is, not for its disk. */
+		/* I/O waits only for the WWID, so resume it before the possibly slow READ. */
 		if (is_still(task))
 			path_trust(task->path, task->doubts, task->inquiries);
 		send_read(task);
@@ -350,7 +362,7 @@ static void on_all_answered(struct task *task)
 	rule = dsm_classify(outcome);
 	if (is_doubted(task) && (rule->events & DSM_EVENT_ATTENTION) &&
 	    (rule->events & DSM_EVENTS_DOUBT) == DSM_EVENT_LUNS) {
-		conclude(task, NULL); /* what it repeats is known, and it has said who it is */
+		conclude(task, NULL); /* the LUN change is known, and the VPD pages were read */
 		return;
 	}
 	step = dsm_decide(rule, DSM_COMMAND_PROBE, &task->attempts, &choices);
@@ -373,7 +385,7 @@ void task_check(struct path *path)
 
 	if (path->check || path->nexus->number == 0)
 		return;
-	if (path->left_alone) { /* a disk of the host: nobody wakes it */
+	if (path->left_alone) { /* a local disk of the host: do not wake it up */
 		path_trust(path, path->nexus->doubts, path->nexus->manager->inquiries);
 		path_on_check(path, path->nexus->number, NULL, false);
 		return;

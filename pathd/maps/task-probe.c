@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The bring-up of a path. What the machine of the DSM will ask for next goes out in one volley with
- * what it asks for now: a path is there after two or three round trips, not after a dozen.
+ * Probes a path. The commands that the DSM state machine is expected to request next are sent in
+ * one batch with the current one, so that a probe takes two or three round trips instead of a
+ * dozen.
  */
 #include <errno.h>
 #include <string.h>
@@ -24,13 +25,13 @@ static void end_probe(struct task *task, const struct fault *fault)
 	if (!fault)
 		path_trust(path, task->doubts, task->inquiries);
 	nexus->probes_running--;
-	task_orphan(task); /* some that were sent ahead may still be out */
+	task_orphan(task); /* commands that were sent ahead may still be outstanding */
 	path_on_probe(path, number, &unit, events, fault);
 	path_start_probes(nexus);
 	nexus_settle(nexus);
 }
 
-/* ---- a volley ---- */
+/* ---- batches ---- */
 
 static void load(struct volley *volley, const struct task *task,
 		 const struct dsm_probe_command *command, size_t *used)
@@ -78,7 +79,7 @@ static void fire(struct task *task)
 	}
 }
 
-/* True: it is on its way already, or there. */
+/* Returns whether @command is the next one in the batch: it is in flight, or has completed. */
 static bool was_sent(const struct volley *volley, const struct dsm_probe_command *command)
 {
 	const struct plane_command *sent = &volley->shots[volley->next].command;
@@ -87,7 +88,10 @@ static bool was_sent(const struct volley *volley, const struct dsm_probe_command
 	       memcmp(sent->cdb, command->cdb, command->cdb_length) == 0;
 }
 
-/* What was sent ahead for nothing ends first: its data go where the next volley's do. */
+/*
+ * After a misprediction, the old commands must complete first, because the next batch reuses their
+ * buffer.
+ */
 static void ask(struct task *task)
 {
 	struct volley *volley = &task->room->volley;
@@ -100,9 +104,9 @@ static void ask(struct task *task)
 		fire(task);
 }
 
-/* ---- the machine ---- */
+/* ---- running the state machine ---- */
 
-/* False: it has ended. */
+/* Returns false if the probe has finished. */
 static bool step(struct task *task, const struct dsm_probe_event *event)
 {
 	struct volley *volley = &task->room->volley;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What all tasks have in common; and two of them: REPORT LUNS, and the states of port groups. The
- * bring-up of a path is task-probe.c, its check task-check.c.
+ * Common code for all tasks, and the tasks for REPORT LUNS and REPORT TARGET PORT GROUPS. Path
+ * probes are in task-probe.c, and path checks in task-check.c.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "task.h"
 #include "manager/timer.h"
 
-#define SCAN_AGAIN_MS 5000   /* after one that failed */
+#define SCAN_AGAIN_MS 5000   /* retry delay after a failed scan */
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
@@ -91,7 +91,7 @@ void tasks_free(struct manager *manager)
 	struct task *after;
 
 	list_for_each_safe(task, after, &manager->tasks, node) {
-		task->busy = false; /* the plane is closed: no callback comes any more */
+		task->busy = false; /* the data plane is closed, so no callback follows */
 		task_free(task);
 	}
 }
@@ -155,7 +155,7 @@ bool task_sleep_until(struct task *task, uint64_t at_ms)
 
 /* ---- REPORT LUNS ---- */
 
-/* The target has more LUNs than were asked for: the next scan has room for them. */
+/* Returns whether the LUN list was truncated. If so, enlarges the buffer for the next scan. */
 static bool wants_room(struct nexus *nexus, const struct dsm_scan *scan)
 {
 	const uint32_t wanted = MAX_OF(scan->total, 2U * scan->room);
@@ -182,7 +182,7 @@ static void end_scan(struct task *task, const struct fault *fault)
 			    "cannot list the units of %s: %s", nexus->target, fault->text);
 		nexus_scan_later(nexus, SCAN_AGAIN_MS);
 		nexus->scanned = true;
-	} else if (!grows) { /* a part of the list would end the paths that are not in it */
+	} else if (!grows) { /* a truncated list would remove the paths that it omits */
 		left_out_count(nexus, MAX_OF(scan->total, scan->room) - scan->room, scan->unknown);
 		path_on_scan(nexus, scan->luns, scan->count);
 		nexus_scan_in_time(nexus);
@@ -242,7 +242,7 @@ void task_scan(struct nexus *nexus)
 
 	if (nexus->number == 0)
 		return;
-	if (nexus->kind == NEXUS_SCSI) { /* the plane has the list already */
+	if (nexus->kind == NEXUS_SCSI) { /* the data plane already has the list */
 		nexus->scanned = false;
 		nexus_scan_later(nexus, 0);
 		return;
@@ -316,7 +316,7 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 
 	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_CHECK_CONDITION &&
 	    task->attempts.same++ < 3) {
-		send_port_groups(task, task->command.lun); /* a unit attention in the way */
+		send_port_groups(task, task->command.lun); /* probably a unit attention */
 		return;
 	}
 	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_GOOD)

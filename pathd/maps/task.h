@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * SCSI commands of our own: a task drives a machine of the DSM over plane->execute. It may outlive what
- * it is for: then it is orphaned and ends by itself when its command is done.
+ * SCSI commands that pathd itself sends. A task runs a DSM state machine on plane_ops.execute. If
+ * its owner is freed first, the task is orphaned, and frees itself when its commands complete.
  */
 #pragma once
 
@@ -14,23 +14,29 @@
 
 struct task;
 
-/** What a task drives. */
+/** The callbacks of one kind of task. */
 struct task_ops {
-	size_t data_bytes; /* of its room; 0: it has none, or makes it itself */
-	/** The command of task_execute() has ended. NULL: its commands are its own. */
+	size_t data_bytes; /* size of ->room->data; 0: none, or the task allocates it itself */
+	/**
+	 * Called when the command of task_execute() completes. NULL if the task has its own
+	 * callbacks.
+	 */
 	void (*step)(struct task *task, const struct plane_result *result);
-	/** It has slept for long enough. NULL: it never sleeps. */
+	/** Called when the timer of task_sleep_until() expires. NULL if the task never sleeps. */
 	void (*tick)(struct task *task);
 };
 
-#define VOLLEY_MAX 10 /* our limit: as many as the steps between two waits */
+#define VOLLEY_MAX 10 /* our limit: the number of probe steps between two waits */
 
-/** Commands of a bring-up that were sent at once, in the order in which they are asked for. */
+/**
+ * Probe commands that were sent together, in the order in which the state machine will request
+ * them.
+ */
 struct volley {
 	size_t count;
-	size_t next;  /* the first whose answer was not used */
-	size_t out;   /* not answered; also of those that nobody asks for any more */
-	bool wanted;  /* another volley, when none is out */
+	size_t next;  /* the first command whose result has not been consumed */
+	size_t out;   /* outstanding commands, including those that are no longer needed */
+	bool wanted;  /* send another batch when no command is outstanding */
 	struct shot {
 		struct plane_command command;
 		struct dsm_outcome outcome; /* valid when done */
@@ -39,7 +45,7 @@ struct volley {
 	} shots[VOLLEY_MAX];
 };
 
-/** What a machine of the DSM and the data of its commands need; a check that reads needs these. */
+/** A task's DSM state machine and data buffer. A path check needs it only if it sends a READ. */
 struct task_room {
 	union {
 		struct dsm_scan scan;
@@ -49,7 +55,7 @@ struct task_room {
 			struct volley volley;
 		};
 	};
-	uint8_t data[]; /* as long as the kind of task needs */
+	uint8_t data[]; /* the size depends on the kind of task */
 };
 
 struct task {
@@ -57,38 +63,44 @@ struct task {
 	struct manager *manager;
 	const struct task_ops *ops;
 	bool orphan;
-	bool busy; /* commands are out: the plane owns them */
+	bool busy; /* commands are outstanding, and the data plane owns them */
 	struct nexus *nexus; /* valid while not an orphan */
-	struct path *path;   /* of a probe and a check */
-	void *owner;         /* of all others: what they are for */
-	uint32_t number; /* of the nexus when it was sent */
-	uint64_t doubts; /* of a probe and a check: known of before the unit was asked who it is */
-	uint64_t inquiries; /* likewise: begun before */
-	sd_event_source *timer;  /* made when first needed */
+	struct path *path;   /* for a probe or a check */
+	void *owner;         /* for all other tasks: the object that uses the result */
+	uint32_t number; /* nexus->number when the task was created */
+	uint64_t doubts; /* for a probe or a check: nexus->doubts before the WWID was read */
+	uint64_t inquiries; /* likewise, manager->inquiries */
+	sd_event_source *timer;  /* created on first use */
 	struct dsm_attempts attempts;
-	unsigned int rounds;         /* of a check: how often a doubt came meanwhile */
-	struct questions *questions; /* of a check */
-	struct list in_line;         /* of a check: in a check_line of its nexus, or by itself */
+	unsigned int rounds;         /* for a check: repetitions due to further LUN changes */
+	struct questions *questions; /* for a check: its commands */
+	struct list in_line;         /* for a check: in a check_line of its nexus, or unlinked */
 	struct plane_command command;
 	struct task_room *room;
-	uint64_t *luns; /* of a scan: what it finds */
+	uint64_t *luns; /* for a scan: the LUNs that it finds */
 };
 
-/** Zeroed, with so much data; NULL: no memory. */
+/** Allocates a zeroed buffer with @data_bytes of data. Returns NULL if out of memory. */
 struct task_room *task_room_new(size_t data_bytes);
-/** At the end of manager->tasks; NULL: no memory. Freed by task_free() or task_orphan(). */
+/**
+ * Creates a task and appends it to manager->tasks. Returns NULL if out of memory. Release the task
+ * with task_free() or task_orphan().
+ */
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops);
 void task_free(struct task *task);
 
-/** Send a command; its end comes to ->step. */
+/** Sends a command. task_ops.step receives the result. */
 void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t cdb_length,
 		  uint32_t data_length, uint32_t timeout_ms);
-/** The same for what ->command says already. */
+/** Like task_execute(), for the command that is already in task->command. */
 void task_execute_command(struct task *task);
-/** Make it ->command; the room has data for SCSI_PR_IN_MAX bytes. See reservation-command.c. */
+/**
+ * Copies @from to task->command. The task's buffer must have SCSI_PR_IN_MAX bytes of data. See
+ * reservation-command.c.
+ */
 void task_fill_reservation(struct task *task, uint64_t lun,
 			   const struct dsm_reservation_command *from);
 void task_read_outcome(const struct plane_result *result, struct dsm_outcome *outcome);
 
-/** False: no memory for a timer. */
+/** Schedules task_ops.tick for @at_ms. Returns false if the timer cannot be allocated. */
 bool task_sleep_until(struct task *task, uint64_t at_ms);

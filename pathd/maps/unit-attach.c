@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A unit is attached: it is written down as wanted, looked for through each session to its target, again and
- * again, as arrays map a volume a moment after they said so, and waited for until its map can be opened.
- * What has not come in time goes again, where it was not there before.
+ * Attaches a LUN: stores it as attached, probes it on each session to its target, and waits until
+ * its map can be opened. The probes are repeated, because an array can present a volume shortly
+ * after it has confirmed the mapping. After a timeout, the LUN is detached again unless it was
+ * attached before.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,11 +17,11 @@
 #include "pathd/scsi-cdb.h"
 #include "units.h"
 
-#define ASK_AGAIN_MS 500 /* our limit: for a LUN that was not there */
+#define ASK_AGAIN_MS 500 /* our limit: probe interval for a LUN that is not present yet */
 
 enum attach_stage {
-	ATTACH_WAITING, /* for detaches that were asked for before */
-	ATTACH_STORING, /* that it is wanted */
+	ATTACH_WAITING, /* for earlier detaches of the LUN */
+	ATTACH_STORING, /* writing the records to the state database */
 	ATTACH_LOOKING,
 };
 
@@ -30,22 +31,21 @@ struct unit_attach {
 	struct command *command;
 	struct unit_places places;
 	enum attach_stage stage;
-	bool was_away; /* it goes again when it does not come whole */
-	uint64_t number; /* since the daemon's start */
-	uint32_t paths_wanted; /* 0: one for each session that is in */
+	bool was_away; /* it was not attached before, so detach it on failure */
+	uint64_t number; /* manager->inquiries: only later WWID checks count */
+	uint32_t paths_wanted; /* 0: one for each logged-in session */
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
-	uint64_t ask_ms; /* then LUNs that were not there are asked again */
+	uint64_t ask_ms; /* when to probe missing LUNs again */
 	sd_event_source *timer;
 };
 
-/* How far it is. */
 struct progress {
-	const struct path *released; /* to a unit that is not claimed; or NULL */
-	unsigned int sessions; /* that are in */
-	unsigned int paths;    /* that may carry I/O, or stand by */
+	const struct path *released; /* a path whose LUN is not claimed, or NULL */
+	unsigned int sessions; /* logged-in sessions */
+	unsigned int paths;    /* paths in service, including standby paths */
 	struct map *map;
-	const struct path *path; /* the last one */
+	const struct path *path; /* the last path found */
 };
 
 static void free_attach(struct unit_attach *attach)
@@ -91,9 +91,9 @@ void unit_attach_cancel(struct manager *manager, const struct unit_places *place
 			fail(attach, &fault);
 }
 
-/* ---- looking ---- */
+/* ---- polling ---- */
 
-/* A path of before may lead to another unit by now, and nobody has met it yet. */
+/* An existing path may reach a different logical unit by now, so require a new WWID check. */
 static bool has_said_who(const struct unit_attach *attach, struct path *path)
 {
 	if (path->inquiries >= attach->number)
@@ -136,7 +136,7 @@ static struct progress look(const struct unit_attach *attach)
 	return progress;
 }
 
-/* Through each session that is in, unless it has a path already. */
+/* Probes the LUN on each logged-in session that has no path to it yet. */
 static void ask(struct unit_attach *attach)
 {
 	struct nexus *nexus;
@@ -163,9 +163,12 @@ static void ask(struct unit_attach *attach)
 		}
 }
 
-/* ---- the end ---- */
+/* ---- completion ---- */
 
-/* Whether the unit goes again is now up to the others who wait for it. False: there is none. */
+/*
+ * Leaves the decision to detach the LUN to the other attaches of it. Returns false if there are
+ * none.
+ */
 static bool hand_over(const struct unit_attach *attach, bool was_away)
 {
 	struct unit_attach *other;
@@ -192,7 +195,9 @@ static void succeed(struct unit_attach *attach, const struct progress *progress)
 	free_attach(attach);
 }
 
-/* The kernel makes no disk where the target says that there is no unit, and then nobody can be asked. */
+/*
+ * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
+ */
 static bool leads_nowhere(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
@@ -241,7 +246,10 @@ static void give_up(struct unit_attach *attach, const struct progress *progress)
 	fail(attach, &fault);
 }
 
-/* It stays: its disks are all that there is to have of it. */
+/*
+ * Fails the command for a LUN that is not claimed. It stays attached, because its disks can be
+ * used.
+ */
 static void tell_released(struct unit_attach *attach, const struct path *path)
 {
 	const struct store_unit *place = unit_place_of(&attach->places, path);
@@ -279,7 +287,7 @@ static void await_unit(struct unit_attach *attach)
 	timer_set(attach->timer, unit_next_look_ms(attach->begun_ms, now_ms, attach->deadline_ms));
 }
 
-/* ---- the beginning ---- */
+/* ---- starting ---- */
 
 static void on_stored(void *owner, int code, const struct fault *fault)
 {
@@ -292,7 +300,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	attach->stage = ATTACH_LOOKING;
 	for (size_t i = 0; i < attach->places.count; i++)
 		unit_record_set(attach->manager, &attach->places.places[i], true);
-	gather_begin(attach->manager); /* one table with all its paths */
+	gather_begin(attach->manager); /* publish one table with all paths */
 	ask(attach);
 	timer_set(attach->timer, manager_now_ms(attach->manager));
 }
@@ -330,7 +338,7 @@ static int store(struct unit_attach *attach, struct fault *fault)
 	return manager_store(attach->manager, changes, count, on_stored, attach, fault);
 }
 
-/* Returns 0: on_stored() or the timer goes on. */
+/* If this returns 0, on_stored() or the timer continues the attach. */
 static int begin_in_turn(struct unit_attach *attach, struct fault *fault)
 {
 	const uint64_t now_ms = manager_now_ms(attach->manager);

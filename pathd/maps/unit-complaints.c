@@ -6,9 +6,9 @@
 #include "base/array.h"
 #include "pathd/dsm-verdict.h"
 
-#define QUIET_MS 10000U       /* our limit: then a write that went well says that all do, */
-#define QUIET_MAX_MS 3600000U /* or at the latest then */
-#define LASTS_MS 86400000     /* our limit: a day after it was said last */
+#define QUIET_MS 10000U       /* our limit: error-free time before a write clears an alert */
+#define QUIET_MAX_MS 3600000U /* upper limit of that time, for recurring alerts */
+#define LASTS_MS 86400000     /* our limit: other alerts last a day after their last report */
 
 enum unit_complaint unit_complaint_of(const struct dsm_rule *rule)
 {
@@ -18,7 +18,7 @@ enum unit_complaint unit_complaint_of(const struct dsm_rule *rule)
 		return attention ? UNIT_COMPLAINT_FILLS :
 		       rule->action == DSM_ACTION_CALLER ? UNIT_COMPLAINT_FULL :
 							   UNIT_COMPLAINT_NONE;
-	/* A write that was called good has failed since. */
+	/* A deferred error means that an acknowledged write has failed later. */
 	if ((rule->events & DSM_EVENT_MEDIUM) || rule->sense == DSM_RULE_DEFERRED)
 		return UNIT_COMPLAINT_MEDIUM;
 	if (rule->events & DSM_EVENT_HEALTH)
@@ -27,8 +27,8 @@ enum unit_complaint unit_complaint_of(const struct dsm_rule *rule)
 }
 
 /*
- * A full unit takes writes to blocks that it has, and refuses others now and then: whoever called it well too
- * soon is more patient the next time.
+ * A full thin-provisioned LUN accepts writes to allocated blocks and rejects only some others. If
+ * an alert returns within a day, it was cleared too early, so double the quiet period.
  */
 static uint32_t next_quiet_ms(const struct unit_hearing *hearing, uint64_t now_ms)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a unit says of itself that somebody has to mend, and for how long it counts. */
+/* LUN alerts: conditions that a LUN reports and an administrator must fix, and when they expire. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,33 +17,40 @@ enum unit_complaint {
 	UNIT_COMPLAINT_COUNT,
 };
 
-/** One kind; zeroed: there is none. */
+/** The state of one kind of alert. Zeroed: not active. */
 struct unit_hearing {
-	uint64_t heard_ms; /* last; 0: it does not stand */
-	uint64_t over_ms;  /* when it did so no more; 0: never */
-	uint64_t writes;   /* that the map had when it was heard */
-	uint32_t quiet_ms; /* for so long writes must go well; longer each time that it comes back */
+	uint64_t heard_ms; /* when it was last reported; 0: not active */
+	uint64_t over_ms;  /* when it last expired; 0: never */
+	uint64_t writes;   /* the map's write count when it was last reported */
+	uint32_t quiet_ms; /* how long writes must succeed; doubles each time the alert returns */
 };
 
-/** unit_complaint_of - what the end of a command means. */
+/** lun_alert_from_rule - return the alert that the result of a command indicates. */
 enum unit_complaint unit_complaint_of(const struct dsm_rule *rule);
 
-/** Do writes fail while it lasts? Only then the number of writes matters below. */
+/**
+ * Returns whether writes fail during this alert. The functions below use @writes only if they do.
+ */
 static inline bool unit_complaint_fails_writes(enum unit_complaint complaint)
 {
 	return complaint == UNIT_COMPLAINT_FULL || complaint == UNIT_COMPLAINT_RESERVED;
 }
 
-/** unit_complaint_hear - returns whether it is new. @writes: that the map had until now */
+/**
+ * lun_alert_raise - record a report of an alert, and return whether the alert is new.
+ * @writes: the map's current write count
+ */
 bool unit_complaint_hear(struct unit_hearing *hearing, uint64_t writes, uint64_t now_ms);
 
 /**
- * unit_complaint_is_over - now and then, while it stands. One that fails writes is over when writes
- * went well for a while; no unit tells when the others are, so they count for a day.
+ * lun_alert_expire - clear an active alert if it has expired, and return whether it has.
+ *
+ * Call periodically. An alert that fails writes expires when writes have succeeded for a while.
+ * LUNs do not report the end of the other conditions, so those alerts expire after a day.
  */
 bool unit_complaint_is_over(struct unit_hearing *hearing, enum unit_complaint complaint,
 			    uint64_t writes, uint64_t now_ms);
 
-/** unit_complaint_look_ms - when to ask that again. */
+/** lun_alert_next_check_ms - return when to call lun_alert_expire() again. */
 uint64_t unit_complaint_look_ms(const struct unit_hearing *hearing, enum unit_complaint complaint,
 				uint64_t now_ms);

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A unit is detached once nobody uses its disks as they are: its map ends, which the plane refuses while
- * somebody uses it; then nobody writes any more, and the unit flushes its cache; that it is not wanted is on
- * disk before its paths end, and with them its disks. A daemon that dies in between leaves a map that comes
- * back, or disks that the next one ends.
+ * Detaches a LUN in these steps:
+ * - Wait until no process uses its disks directly.
+ * - Remove its map. The data plane refuses this while the map is in use.
+ * - Flush the LUN's cache, now that it has no more writers.
+ * - Store the LUN as detached.
+ * - Remove its paths, and with them its disks.
+ *
+ * If the daemon crashes in between, the next one either restores the map or deletes the disks.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -20,35 +24,35 @@
 #include "unit-flush.h"
 #include "units.h"
 
-#define BUSY_MS 5000 /* our limit: udev and others open what has changed for moments */
-#define BUSY_PART 6  /* or this part of a longer time, for a host on which moments are long */
-#define REMOVAL_MS 5000 /* our limit: beyond the deadline, for what the plane was asked just before it */
+#define BUSY_MS 5000 /* our limit: udev and others briefly open devices that have changed */
+#define BUSY_PART 6  /* or 1/6 of the timeout if that is longer, for slow hosts */
+#define REMOVAL_MS 5000 /* our limit: grace period for data plane requests at the deadline */
 
 enum detach_stage {
-	DETACH_WAITING,  /* for what was asked of the unit before */
-	DETACH_REMOVING, /* its map */
-	DETACH_FLUSHING, /* and storing */
-	DETACH_ENDING,   /* its paths have ended: only disks are waited for */
+	DETACH_WAITING,  /* for earlier attaches and detaches of the LUN */
+	DETACH_REMOVING, /* removing its map */
+	DETACH_FLUSHING, /* flushing its cache, then storing the records */
+	DETACH_ENDING,   /* its paths are removed; waiting for the disks to go */
 };
 
 struct unit_detach {
 	struct list node; /* in manager->unit_detaches */
 	struct manager *manager;
-	struct command *command; /* NULL: nobody waits */
-	char name[PLANE_NAME_MAX]; /* of its map, or the target's with the LUN */
-	uint32_t map_id; /* 0: it has none */
-	char wwid[STORE_WWID_SIZE]; /* of the map that was named; "": none was */
+	struct command *command; /* NULL: no client waits for the result */
+	char name[PLANE_NAME_MAX]; /* the map's name, or "LUN n of TARGET" */
+	uint32_t map_id; /* 0: the LUN has no map */
+	char wwid[STORE_WWID_SIZE]; /* of the map that the command named, or "" */
 	struct unit_places places;
 	struct unit_end end;
 	bool force;
 	enum detach_stage stage;
-	bool removing;          /* the plane was asked to end its map, and has not answered */
-	uint64_t busy_ms;       /* until then users of its map or disks may go; 0: not its turn yet */
+	bool removing;          /* the map's removal is pending in the data plane */
+	uint64_t busy_ms;       /* wait for users of the map or disks until then; 0: not started */
 	struct unit_flush flush;
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
 	sd_event_source *timer;
-	uint64_t key;           /* of this node, which the unit keeps; 0: none */
+	uint64_t key;           /* this node's key, if it stays registered on the LUN; or 0 */
 };
 
 static struct map *map_of(const struct unit_detach *detach)
@@ -72,7 +76,9 @@ void unit_detaches_free(struct manager *manager)
 		free_detach(list_first(&manager->unit_detaches, struct unit_detach, node));
 }
 
-/* To take it away by itself might let in a node that was fenced. */
+/*
+ * Only reports the remaining key. Unregistering it automatically could give a fenced node access.
+ */
 static void tell_key(const struct unit_detach *detach, struct command *command)
 {
 	char text[FAULT_TEXT_MAX];
@@ -89,7 +95,7 @@ static void tell_key(const struct unit_detach *detach, struct command *command)
 		    "%s", text);
 }
 
-/* Those that wait for this one will find no map, and must not take the unit for flushed. */
+/* Queued detaches of the LUN will find no map, and must not assume that its cache was flushed. */
 static void pass_on_cache(const struct unit_detach *detach)
 {
 	struct unit_detach *other;
@@ -99,7 +105,10 @@ static void pass_on_cache(const struct unit_detach *detach)
 			other->flush.has_cache = true;
 }
 
-/* Who hears of an error asks again, and believes the answer that succeeds. */
+/*
+ * A client retries after an error and trusts the reply that succeeds, so that must report the
+ * failed flush.
+ */
 static void remember_unflushed(const struct unit_detach *detach, bool untold)
 {
 	for (size_t i = 0; i < detach->places.count; i++) {
@@ -123,7 +132,7 @@ static bool was_left_unflushed(struct manager *manager, const struct unit_places
 	return false;
 }
 
-/* @fault: NULL: it is detached */
+/* Completes and frees @detach. @fault: NULL on success */
 static void finish(struct unit_detach *detach, const struct fault *fault)
 {
 	struct manager *manager = detach->manager;
@@ -136,7 +145,7 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 	if (map && !ended)
 		map_show(map);
 	command_part(detach->command, detach->name, unflushed[0] ? unflushed : NULL, fault);
-	if (ended && unflushed[0]) { /* who asked may be gone */
+	if (ended && unflushed[0]) { /* the client may have disconnected */
 		events_tell(manager->events, EVENT_CACHE_NOT_FLUSHED,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", detach->name, NULL, NULL },
 			    "detached; %s", unflushed);
@@ -144,7 +153,7 @@ static void finish(struct unit_detach *detach, const struct fault *fault)
 	}
 	if (ended)
 		remember_unflushed(detach, unflushed[0] && (fault || !detach->command));
-	if (ended) /* the next detach knows of no key */
+	if (ended) /* a later detach will not know the key */
 		tell_key(detach, fault ? NULL : detach->command);
 	command_release(detach->command);
 	free_detach(detach);
@@ -164,7 +173,7 @@ static bool is_late(const struct unit_detach *detach)
 	return manager_now_ms(detach->manager) >= detach->deadline_ms;
 }
 
-/* ---- its disks ---- */
+/* ---- deleting the disks ---- */
 
 static void await_disks(struct unit_detach *detach)
 {
@@ -207,7 +216,7 @@ bool unit_is_leaving(const struct path *path)
 	return false;
 }
 
-/* ---- the record ---- */
+/* ---- storing the records ---- */
 
 static bool all_want_only(const struct manager *manager, const struct store_unit *place)
 {
@@ -224,13 +233,19 @@ static bool all_want_only(const struct manager *manager, const struct store_unit
 	return any;
 }
 
-/* Where only wanted units have paths, it is kept only so that an attach by its identity finds the place. */
+/*
+ * In manual scan mode, the record is needed only so that an attach by WWID finds the target and
+ * LUN.
+ */
 static bool needs_record(const struct manager *manager, const struct store_unit *place)
 {
 	return place->wwid[0] || !all_want_only(manager, place);
 }
 
-/* Asked while it is wanted still: a session that is in would have a path to a unit there. */
+/*
+ * Returns whether the target does not present the LUN. Call while the LUN is still attached,
+ * because a logged-in session then has a path to it if it exists.
+ */
 static bool is_vacant(struct manager *manager, const struct store_unit *place)
 {
 	struct nexus *nexus;
@@ -277,7 +292,10 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 	look_later(detach);
 }
 
-/* Where only the LUN was named: who it was tells another one that gets it from this one. */
+/*
+ * Fills in the WWID if the command gave only a LUN number, so that a later reuse of the number is
+ * detected.
+ */
 static void identify(struct manager *manager, struct store_unit *place)
 {
 	const struct unit_record *record =
@@ -316,7 +334,7 @@ static void store(struct unit_detach *detach)
 		finish(detach, &fault);
 }
 
-/* ---- the unit's cache ---- */
+/* ---- flushing the cache ---- */
 
 static void on_flush_tried(struct unit_flush *flush, bool again)
 {
@@ -339,7 +357,9 @@ static void flush(struct unit_detach *detach)
 	unit_flush_try(&detach->flush);
 }
 
-/* A removal cannot be taken back, and the flush is to follow it. */
+/*
+ * Reports a timeout, but continues: the removal cannot be cancelled, and the flush must follow it.
+ */
 static void go_on_alone(struct unit_detach *detach)
 {
 	struct fault fault = { 0 };
@@ -379,9 +399,12 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- the map ---- */
+/* ---- removing the map ---- */
 
-/* What its users wrote may be in this host's memory, and the unit has never seen it. */
+/*
+ * If the removal fails and the map has no path, data of its users may exist only in this host's
+ * memory.
+ */
 static void on_removed(void *owner, const struct fault *fault)
 {
 	struct unit_detach *detach = owner;
@@ -410,13 +433,13 @@ static int remove_map(struct unit_detach *detach, const struct map *map, struct 
 	const struct manager_reply reply = { .done = on_removed, .owner = detach };
 
 	detach->removing = true;
-	detach->flush.has_cache = unit_has_cache(map); /* it may end with its last path */
+	detach->flush.has_cache = unit_has_cache(map); /* the map is freed with its last path */
 	timer_set(detach->timer, MAX_OF(detach->deadline_ms, manager_now_ms(detach->manager)) + REMOVAL_MS);
 	return manager_map_remove(detach->manager, map->record->stored.wwid, detach->force, &reply,
 				  fault);
 }
 
-/* The one that it is in, or that shows it. */
+/* Returns the map of any path at these locations, ignoring LUN numbers that were reused. */
 static struct map *find_map(struct manager *manager, const struct unit_places *places)
 {
 	struct nexus *nexus;
@@ -438,7 +461,7 @@ static void remove_again(struct unit_detach *detach)
 	struct map *map = map_of(detach);
 	struct fault fault = { 0 };
 
-	if (!map) { /* it has ended, and may be back */
+	if (!map) { /* it was freed, and may have been recreated */
 		map = find_map(detach->manager, &detach->places);
 		detach->map_id = map ? map->id : 0;
 	}
@@ -474,7 +497,7 @@ const char *manager_unit_map(struct manager *manager, const struct manager_unit 
 	return map ? map->record->stored.wwid : NULL;
 }
 
-/* A map's paths may lead to more targets than the place that was named. */
+/* Adds all locations of the map, whose paths may reach more targets than the command named. */
 static int add_map(struct unit_detach *detach, struct map *map, struct fault *fault)
 {
 	const struct manager_unit whole = { .map = map->record->stored.wwid };
@@ -484,7 +507,7 @@ static int add_map(struct unit_detach *detach, struct map *map, struct fault *fa
 	return unit_places_find(detach->manager, &whole, &detach->places, fault);
 }
 
-/* ---- the beginning ---- */
+/* ---- starting ---- */
 
 static bool is_wanted(struct manager *manager, const struct store_unit *place)
 {
@@ -493,7 +516,11 @@ static bool is_wanted(struct manager *manager, const struct store_unit *place)
 	return record ? record->stored.wanted : !all_want_only(manager, place);
 }
 
-/* @named: the map that is meant, or NULL. Only its paths tell the LUN of a unit that nobody has attached. */
+/*
+ * Returns whether @nexus may reach the LUN. Without locations, this relies on the targets of
+ * @named, the map that the command named (or NULL): only paths reveal the number of a LUN that has
+ * no record.
+ */
 static bool may_lead_there(const struct nexus *nexus, const struct unit_places *places,
 			   const struct map_record *named)
 {
@@ -518,7 +545,10 @@ static bool has_told(struct nexus *nexus, const struct unit_places *places)
 	return nexus->state == MANAGER_SESSION_UP;
 }
 
-/* It has no map, but may well be there, with writes in its cache: no session has told yet, as after a start. */
+/*
+ * Returns whether no session has reported on the LUN yet, as after a start. The LUN then has no
+ * map, but may exist and have writes in its cache.
+ */
 static bool is_out_of_sight(struct manager *manager, const struct unit_places *places, const char *wwid)
 {
 	const struct map_record *named = wwid[0] ? unit_map_record(manager, wwid) : NULL;
@@ -535,7 +565,7 @@ static bool is_out_of_sight(struct manager *manager, const struct unit_places *p
 	return any;
 }
 
-/* It was iSCSI's, and none of its targets has a session. */
+/* Returns whether the map's LUN is an iSCSI LUN, and none of its targets has a session. */
 static bool is_logged_out(const struct manager *manager, const struct map_record *named)
 {
 	const struct nexus *nexus;
@@ -550,7 +580,7 @@ static bool is_logged_out(const struct manager *manager, const struct map_record
 	return false;
 }
 
-/* Is there anything that a detach would change? */
+/* Returns whether a detach would change anything: the LUN is attached, or has a path or a disk. */
 static bool is_there(struct manager *manager, const struct unit_places *places)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
@@ -571,7 +601,7 @@ static bool is_there(struct manager *manager, const struct unit_places *places)
 	return false;
 }
 
-/* @places: taken over */
+/* Takes ownership of @places on success. */
 static struct unit_detach *new_detach(struct manager *manager, struct unit_places *places,
 				      uint32_t within_ms, struct fault *fault)
 {
@@ -607,7 +637,7 @@ static bool has_its_turn(const struct unit_detach *detach)
 	return !unit_attach_is_storing(detach->manager, &detach->places);
 }
 
-/* Until it is taken over nobody can ask it to end, and it may be in use. */
+/* A pre-existing map cannot be removed before it is adopted, and it may be in use. */
 static bool awaits_map(const struct unit_detach *detach)
 {
 	return (!detach->force || detach->manager->adoption.running) &&
@@ -628,7 +658,10 @@ static uint64_t busy_until_ms(const struct unit_detach *detach)
 	return MIN_OF(detach->deadline_ms, manager_now_ms(detach->manager) + wait_ms);
 }
 
-/* The plane refuses to end a map that is in use, but not a disk. @why: of unit_end_check() */
+/*
+ * The data plane refuses to remove a busy map, but would delete a busy disk. @why: from
+ * lun_removal_check()
+ */
 static int wait_for_disks(struct unit_detach *detach, const struct map *map, const struct fault *why,
 			  struct fault *fault)
 {
@@ -641,7 +674,7 @@ static int wait_for_disks(struct unit_detach *detach, const struct map *map, con
 	return 0;
 }
 
-/* Returns 0: on_removed() or the timer goes on. */
+/* If this returns 0, on_removed() or the timer continues the detach. */
 static int begin_in_turn(struct unit_detach *detach, struct fault *fault)
 {
 	struct manager *manager = detach->manager;
@@ -706,13 +739,16 @@ int manager_unit_detach(struct manager *manager, const struct manager_unit *unit
 
 	if (code < 0)
 		return code;
-	/* Who mistypes a target must not hear that his unit is detached. */
+	/* A mistyped target name must not be reported as a successful detach. */
 	if (!unit->map && !unit_place_is_known(manager, &places.places[0]))
 		return fault_because(fault, CAUSE_NO_SESSION, -ENOTCONN,
 				     "not logged in to %.150s, and no unit of it is known",
 				     places.places[0].target_name);
 	map = unit->map ? map_find(manager, unit->map) : find_map(manager, &places);
-	/* Nothing could be written down, and the next login would bring it back. */
+	/*
+	 * Without a LUN number no record can be stored, and the next login would bring the LUN
+	 * back.
+	 */
 	if (!map && named && places.count == 0 && is_logged_out(manager, named) &&
 	    !unit_map_is_awaited(manager, wwid))
 		return fault_because(fault, CAUSE_NO_SESSION, -ENOTCONN,

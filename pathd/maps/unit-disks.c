@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Programs that attach volumes have always told the kernel: by a scan of the session's host, and by the
- * disk's `delete` in sysfs. Where only wanted units have paths, both are words about what is wanted.
- * Elsewhere a disk that is deleted comes back, unless its map was removed before: that is a detach.
+ * Supports programs that attach and detach volumes through sysfs: they scan the session's SCSI
+ * host, and write to the disk's `delete` attribute. In manual scan mode, pathd treats these as an
+ * attach and a detach. In automatic scan mode it recreates a deleted disk, unless the map was
+ * removed first, which counts as a detach.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,7 @@ static void clear_list(struct disk_list *list)
 	free(list->luns);
 }
 
-/* False: the plane has no disks. */
+/* Returns false if the data plane has no disks, the nexus is not iSCSI, or memory is exhausted. */
 static bool list_disks(const struct nexus *nexus, struct disk_list *out)
 {
 	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
@@ -52,7 +53,10 @@ static struct unit_record *record_at(const struct nexus *nexus, uint64_t lun, ui
 		       : NULL;
 }
 
-/* Its other disks are deleted next: until then their paths go on, but nothing brings this one back. */
+/*
+ * Removes the paths whose disks were deleted, and the records that would restore them. The LUN's
+ * paths on other sessions keep working until their disks are deleted, too.
+ */
 static void end_deleted(struct nexus *nexus, const struct disk_list *disks)
 {
 	struct path *path;
@@ -82,7 +86,7 @@ void unit_execute(struct manager *manager, struct plane_command *command)
 	const bool only_wanted = nexus && nexus->only_wanted;
 	const struct path *path = only_wanted ? path_at(nexus, command->lun) : NULL;
 
-	/* Until a path has met its unit, its disk may be on its way still. */
+	/* Until the first probe of a path succeeds, its disk may still be being created. */
 	command->no_new_disk = (only_wanted && command->cdb[0] == SCSI_REPORT_LUNS) ||
 			       (path && path->has_disk && path->dsm.has_unit);
 	manager->setup.plane_ops->execute(manager->plane, command);
@@ -103,7 +107,10 @@ static bool has_deleted(const struct nexus *nexus)
 	return false;
 }
 
-/* Without a disk to ask through, the kernel would make all of them for the question. */
+/*
+ * If the session has no disk to send REPORT LUNS through, the kernel would create disks for all
+ * LUNs.
+ */
 bool units_can_be_listed(const struct nexus *nexus)
 {
 	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
@@ -112,7 +119,10 @@ bool units_can_be_listed(const struct nexus *nexus)
 	       ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) > 0;
 }
 
-/* By a daemon that died in a detach. That had ended the map before: one that is there may be in use. */
+/*
+ * Returns whether the disk was left by a daemon that crashed during a detach. A detach removes the
+ * map first, so a disk that is still in a map is not a leftover and may be in use.
+ */
 static bool is_left_over(struct nexus *nexus, uint64_t lun)
 {
 	uint32_t number;
@@ -126,7 +136,7 @@ void units_follow_disks(struct nexus *nexus)
 {
 	cleanup(clear_list) struct disk_list disks = { 0 };
 
-	/* Disks that end with their session are nobody's word. */
+	/* Disks that disappear with their session do not indicate a detach. */
 	if (!nexus->only_wanted || nexus->number == 0 || nexus->state == MANAGER_SESSION_LOGGING_OUT ||
 	    !list_disks(nexus, &disks))
 		return;
@@ -145,7 +155,10 @@ void units_follow_disks(struct nexus *nexus)
 	}
 }
 
-/* Its paths on other sessions go on until their disks are deleted, too. */
+/*
+ * Marks the LUN as detached. Its paths on other sessions keep working until their disks are
+ * deleted, too.
+ */
 static void keep_away(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;

@@ -7,14 +7,14 @@
 #include "lun-form.h"
 #include "pathd/scsi-cdb.h"
 
-/** Valid while unit_end_check() runs. */
+/** The state of one lun_removal_check() call. */
 struct check {
 	uint64_t since_ms;
 	struct fault *fault;
 	int code;
 };
 
-/* On after one that is not known: all are asked at once. */
+/* Continues after a result that is not known yet, so that all disks are checked concurrently. */
 static void check_disk(struct check *check, const struct nexus *nexus, uint64_t lun)
 {
 	const struct manager *manager = nexus->manager;
@@ -70,7 +70,7 @@ static int add_disk(struct unit_end *end, const struct nexus *nexus, uint64_t lu
 	return 0;
 }
 
-/* Also where the session is away, and its path would have waited for it. */
+/* Also removes a path whose session is down, which would otherwise wait for the reconnect. */
 static void end_path(struct unit_end *end, struct path *path)
 {
 	struct dsm_path_event gone = { .kind = DSM_PATH_REMOVE };
@@ -84,7 +84,7 @@ static void end_path(struct unit_end *end, struct path *path)
 		unit_ended(nexus, lun, false);
 }
 
-/* Of a session that has not come up since the daemon's start, for one. */
+/* A disk can lack a path if, for example, its session has not come up since pathd started. */
 static void end_disks_without_path(struct unit_end *end, const struct unit_places *places, struct nexus *nexus)
 {
 	for (size_t i = 0; i < places->count; i++) {
@@ -94,11 +94,15 @@ static void end_disks_without_path(struct unit_end *end, const struct unit_place
 		if (!unit_place_is_on(place, nexus) || unit_place_path(place, nexus))
 			continue;
 		unit_end_disk(nexus, lun);
-		add_disk(end, nexus, lun); /* also one whose end a detach before has asked for */
+		/* also if an earlier detach has requested its deletion */
+		add_disk(end, nexus, lun);
 	}
 }
 
-/* Another unit that has got the LUN meanwhile stays, and so it does at the next start. */
+/*
+ * Another logical unit now has this LUN number. Delete the record, so that it also stays after a
+ * restart.
+ */
 static void spare(struct manager *manager, const struct store_unit *place)
 {
 	struct unit_record *record = unit_record_find(manager, place->target_name, place->lun);

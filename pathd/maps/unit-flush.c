@@ -6,11 +6,11 @@
 #include "pathd/scsi-sense.h"
 #include "task.h"
 
-#define TRY_MS 1000 /* our limit: the least time for an answer */
+#define TRY_MS 1000 /* our limit: the minimum time to wait for a response */
 #define ASC_INVALID_OPCODE 0x20
 #define ASC_INVALID_FIELD 0x24
 
-/* A unit writes its cache back before it becomes write-protected: SPC-4, Control mode page, SWP. */
+/* A LUN flushes its cache before it becomes write-protected: SPC-4, Control mode page, SWP. */
 bool unit_has_cache(const struct map *map)
 {
 	return map->unit.limits.write_cache && !map->unit.read_only;
@@ -39,14 +39,17 @@ static void succeed(struct unit_flush *flush)
 	flush->tried(flush, false);
 }
 
-/* It has no cache of its own. Other illegal requests say that the unit is not there, or not at this port. */
+/*
+ * A LUN that does not support the command has no cache. Other ILLEGAL REQUEST codes mean that the
+ * LUN does not exist, or is not accessible through this port.
+ */
 static bool is_unknown_command(const struct scsi_sense *sense)
 {
 	return sense->valid && sense->key == SCSI_KEY_ILLEGAL_REQUEST &&
 	       (sense->asc == ASC_INVALID_OPCODE || sense->asc == ASC_INVALID_FIELD);
 }
 
-/* Another unit may have got the LUN, and have answered: a target need not say so. */
+/* Checks the WWID after the flush: the target may have reused the LUN number without notice. */
 static void ask_who(struct unit_flush *flush)
 {
 	flush->question = ++flush->manager->inquiries;
@@ -77,7 +80,10 @@ static bool works(const struct path *path)
 	return path && path->nexus->number != 0 && path_carries_io(path);
 }
 
-/* The one after that of the last try. In doubt the answer may be another unit's. */
+/*
+ * Returns the next working path after @last_id. Skips paths that await revalidation: they may reach
+ * another LUN.
+ */
 static const struct path *choose_path(const struct map *map, uint32_t last_id)
 {
 	const struct path *first = NULL;
@@ -115,7 +121,10 @@ static void send_flush(struct unit_flush *flush, const struct map *map)
 	flush->tried(flush, true);
 }
 
-/* The plane may take much longer to end a command than it was given. */
+/*
+ * Enforces the deadline here, because the data plane can take much longer than the timeout to fail
+ * a command.
+ */
 static bool may_be_answered(const struct unit_flush *flush, const struct map *map)
 {
 	return (flush->task || flush->question != 0) && map && works(map_path(map, flush->path_id)) &&

@@ -1,30 +1,37 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A unit that nobody writes to any more flushes its cache, over whichever path there is, until a deadline. */
+/*
+ * Flushes the write cache of a LUN that has no more writers. Retries on any path until a deadline.
+ */
 #pragma once
 
 #include "maps.h"
 
-/** Zeroed by its owner, who sets the first five. */
+/** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->tried. */
 struct unit_flush {
 	struct manager *manager;
-	uint32_t map_id;      /* 0, or a map that has ended: no path leads to the unit */
-	bool has_cache;       /* as far as is known without the map; see unit_has_cache() */
-	uint64_t deadline_ms; /* monotonic; a try that begins before it, and the first, has a second at least */
-	/** @again: not done, and there is time: the owner calls unit_flush_try() later. It may free @flush. */
+	uint32_t map_id;      /* 0, or the ID of a freed map: the LUN has no path */
+	bool has_cache;       /* used if there is no map; see lun_has_write_cache() */
+	/* Monotonic. The first attempt, and any that starts before this time, gets at least 1 s. */
+	uint64_t deadline_ms;
+	/**
+	 * If @again is true, the flush is unfinished and has time left: the owner must call
+	 * lun_flush_try() later. The callback may free @flush.
+	 */
 	void (*tried)(struct unit_flush *flush, bool again);
-	struct task *task;    /* SYNCHRONIZE CACHE runs; or NULL */
-	uint32_t path_id;     /* of the last try; 0: there was none */
-	uint64_t answer_ms;   /* until then that is waited for */
-	uint64_t question;    /* it was answered, and the path is asked by whom: see path->inquiries; or 0 */
-	char unflushed[160];  /* why not, in words; "": nothing is left to flush */
+	struct task *task;    /* the running SYNCHRONIZE CACHE, or NULL */
+	uint32_t path_id;     /* path of the last attempt; 0: there was none */
+	uint64_t answer_ms;   /* deadline of the last attempt */
+	uint64_t question;    /* path->inquiries that confirms the WWID after the flush; or 0 */
+	char unflushed[160];  /* human-readable error; "": nothing is left to flush */
 };
 
-/** May writes that it has answered be in its memory only? */
+/** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */
 bool unit_has_cache(const struct map *map);
 /**
- * unit_flush_try - begin a try, or look after the one that is out. ->tried() is called before this returns,
- * and again when the unit answers. Never blocks.
+ * lun_flush_try - start an attempt, or check on the running one.
+ *
+ * Calls ->tried() before it returns, and again when the LUN responds. Never blocks.
  */
 void unit_flush_try(struct unit_flush *flush);
-/** unit_flush_stop - ->tried() is not called any more; a command that is out ends by itself. */
+/** lun_flush_stop - stop calling ->tried(). An outstanding command is orphaned. */
 void unit_flush_stop(struct unit_flush *flush);

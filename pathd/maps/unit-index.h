@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Units by what they show of themselves. Two that may be one have a designator or the serial number
- * in common (dsm-identity.h): whoever has one is found by these, without a look at all the others.
+ * A hash index of LUNs by their identifiers. Two LUNs can be the same logical unit only if they
+ * share a designator or the serial number (see dsm-identity.h), so a lookup need not compare all
+ * LUNs.
  */
 #pragma once
 
@@ -15,7 +16,7 @@ struct unit_key {
 	struct unit_keys *keys;
 };
 
-/** All under which one unit is listed. */
+/** All keys under which one LUN is indexed. */
 struct unit_keys {
 	void *owner;
 	size_t count;
@@ -23,17 +24,17 @@ struct unit_keys {
 };
 
 /**
- * unit_index_put - list a unit, or list it anew.
- * @keys: the owner's; *keys is NULL while it is not listed
+ * lun_index_put - add a LUN to the index, or replace its keys.
+ * @keys: the owner's pointer; *keys is NULL while the LUN is not in the index
  *
- * False: no memory; it is not listed then.
+ * Returns false if out of memory. The LUN is then not in the index.
  */
 bool unit_index_put(struct hash *index, struct unit_keys **keys,
 		    const struct dsm_identity *identity, void *owner);
-/** Nothing when it is not listed. */
+/** Removes a LUN from the index. Does nothing if *@keys is NULL. */
 void unit_index_remove(struct hash *index, struct unit_keys **keys);
 
-/** A walk over those that have something in common with @identity. Zeroed but for that. */
+/** Iterates over the LUNs that share an identifier with ->identity. Zero the private members. */
 struct unit_walk {
 	const struct hash *index;
 	const struct dsm_identity *identity;
@@ -41,5 +42,7 @@ struct unit_walk {
 	struct hash_node *node; /* private */
 };
 
-/** The next owner, NULL at the end; one that has several things in common comes several times. */
+/**
+ * Returns the next owner, or NULL at the end. An owner is returned once for each shared identifier.
+ */
 void *unit_walk_next(struct unit_walk *walk);

@@ -66,7 +66,7 @@ struct path *unit_place_path(const struct store_unit *place, struct nexus *nexus
 
 	if (path)
 		return path;
-	list_for_each(path, &nexus->paths, node) /* of a target that addresses it otherwise */
+	list_for_each(path, &nexus->paths, node) /* the target may use another addressing format */
 		if (scsi_lun_number(path->lun, &number) == 0 && number == place->lun)
 			return path;
 	return NULL;
@@ -141,7 +141,10 @@ static int add_paths(const struct map *map, struct unit_places *out)
 	return 0;
 }
 
-/* Where it was when it was detached. @known: its map; NULL: what shows the identity is meant. */
+/*
+ * Adds the locations from the LUN records, such as where the LUN was when it was detached.
+ * @known: the record of its map; if NULL, @identity is used as the WWID
+ */
 static int add_records(struct manager *manager, const struct map_record *known, const char *identity,
 		       struct unit_places *out)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Units that somebody attached or detached. Their targets go on listing them: so it is kept which LUN is
- * wanted and which is not, and of whom it was said: an array gives the number to another unit later.
+ * Records of LUNs that were attached or detached. A target keeps reporting a detached LUN, so pathd
+ * stores which LUNs it should use. It also stores their WWIDs, because an array can reuse a LUN
+ * number.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -113,7 +114,7 @@ bool unit_is_wanted(const struct nexus *nexus, uint64_t lun)
 	return record->stored.wanted || (record->suspect && !nexus->only_wanted);
 }
 
-/* From now on another one in its place is known. */
+/* Stores the WWID, so that a later reuse of the LUN number is detected. */
 static void learn(struct manager *manager, struct unit_record *record, const char *wwid)
 {
 	struct store_change put = { .kind = STORE_PUT_UNIT };
@@ -141,9 +142,12 @@ bool unit_may_stay(const struct path *path)
 
 	if (!record)
 		return !path->nexus->only_wanted;
-	if (!path->dsm.has_unit) /* it is probed again: not known yet */
+	if (!path->dsm.has_unit) /* being probed again: the WWID is not known yet */
 		return true;
-	/* Only one that had a map can have been meant, and have been away for a while. */
+	/*
+	 * If the LUN was absent, assume that this is the detached one only if its WWID had a map
+	 * before.
+	 */
 	if (!record->vacant || map_record_for(manager, path))
 		unit_record_learn(path);
 	if (strcmp(record->stored.wwid, wwid) == 0) {
