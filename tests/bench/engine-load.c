@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The engine without the daemon around it: logs in, hands the sockets over, publishes one map
- * and keeps --depth I/Os in it, submitted in the I/O thread where an NBD client's would be. All
- * that makes the product is on: choice of path, timers, counters, order, retries.
+ * Load generator for the engine data plane without the daemon. It logs in, attaches the sessions,
+ * publishes one map and keeps --depth I/Os in flight. The I/Os are submitted in the I/O thread, as
+ * those of an NBD client are. Path selection, timers, counters, ordering of overlapping I/O and
+ * retries all run as in production.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -33,7 +34,10 @@ struct slot {
 
 enum load_state { LOAD_WARM_UP, LOAD_MEASURE, LOAD_END };
 
-/** What the I/O thread works on; the loop reads it when ->finished is set. */
+/**
+ * State of the benchmark. The I/O thread owns it; the main thread reads the results once ->finished
+ * is set.
+ */
 struct load {
 	struct load_options options;
 	struct load_window window;
@@ -41,11 +45,12 @@ struct load {
 	struct engine_map *map;
 	uint64_t offset_state;
 	uint64_t started;
-	uint64_t until_ms; /* of this state; without --count */
+	uint64_t until_ms; /* when the current state ends; unused with --count */
 	uint32_t outstanding;
 	enum load_state state;
 	int error;
-	struct message end; /* to the loop, which must not wake up before: that costs time, too */
+	/* wakes the main thread at the end; earlier wake-ups would add CPU time */
+	struct message end;
 	bool finished;
 };
 
@@ -60,7 +65,7 @@ static void die(const char *what, const struct fault *fault)
 	exit(1);
 }
 
-/* ---- in the I/O thread ---- */
+/* ---- I/O thread ---- */
 
 static void submit(struct worker *worker, struct slot *slot)
 {
@@ -153,7 +158,7 @@ static void discard(struct message *message)
 	free(message);
 }
 
-/* ---- in the loop ---- */
+/* ---- main thread ---- */
 
 static void on_end(void *context, struct message *message)
 {
@@ -288,7 +293,10 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			    const struct dsm_rule *rule)
 {
-	/* A unit attention of a fresh nexus, mostly; an error shows in the I/O. */
+	/*
+	 * This is usually a unit attention on a new I_T nexus. Real errors are reported to
+	 * on_done().
+	 */
 }
 
 static void on_map_starved(void *owner, uint32_t map_id, bool starved)

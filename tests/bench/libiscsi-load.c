@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The peer: Debian's libiscsi, used as qemu uses it: one context, iovecs, poll(). */
+/*
+ * Load generator that uses Debian's libiscsi, as a baseline for comparison. It uses the library as
+ * QEMU does: one context, iovecs and poll().
+ */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* libiscsi wants the system headers first. */
+/* The libiscsi headers must be included after the system headers. */
 #include <iscsi/iscsi.h>
 #include <iscsi/scsi-lowlevel.h>
 

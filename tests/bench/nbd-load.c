@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * An NBD client that costs little: many requests in one send, many replies in one receive.
- * It speaks the simple replies only. Source: the NBD protocol document, newstyle negotiation.
+ * NBD load generator with low overhead: it batches many requests in one send() and many replies in
+ * one recv(). It supports only simple replies. Source: the NBD protocol document, newstyle
+ * negotiation.
  */
 #include <endian.h>
 #include <errno.h>
@@ -28,10 +29,10 @@ struct load {
 	uint64_t offset_state;
 	uint32_t outstanding;
 	uint64_t started;
-	uint8_t *send_buffer; /* requests, with their data when writing */
+	uint8_t *send_buffer; /* requests, each write followed by its data */
 	uint8_t *receive_buffer;
-	size_t held;        /* bytes of an incomplete reply in it */
-	size_t skip;        /* read data still to come */
+	size_t held;        /* bytes of an incomplete reply in receive_buffer */
+	size_t skip;        /* bytes of read data that are still to be discarded */
 };
 
 static void fail(const char *what)
@@ -74,7 +75,7 @@ static void put(uint8_t **at, uint64_t value, unsigned int bytes)
 		*(*at)++ = (uint8_t)(value >> 8 * (bytes - 1 - i));
 }
 
-/* NBD_OPT_EXPORT_NAME: the shortest way in, and every server has it. */
+/* Use NBD_OPT_EXPORT_NAME: it is the shortest handshake, and every server supports it. */
 static void negotiate(struct load *load)
 {
 	const size_t name_bytes = strlen(load->options.export);
@@ -118,7 +119,7 @@ static void open_socket(struct load *load)
 	negotiate(load);
 }
 
-/* Fill the queue with one send. Data of a write follows its header, whatever it is. */
+/* Fill the queue up to --depth with a single send(). The content of the write data is arbitrary. */
 static void send_requests(struct load *load, bool more)
 {
 	const struct load_options *options = &load->options;
@@ -173,7 +174,10 @@ static void take_replies(struct load *load, size_t bytes)
 	memmove(load->receive_buffer, load->receive_buffer + at, load->held);
 }
 
-/* Take what is under way, then say goodbye: servers complain about those who just leave. */
+/*
+ * Receive the outstanding replies, then send NBD_CMD_DISC. Servers log an error if a client just
+ * closes the socket.
+ */
 static void disconnect(struct load *load)
 {
 	uint8_t message[REQUEST_BYTES] = { 0 };

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the choice of a path costs: choose() of one policy over N paths, the counters of each
- * nexus on cache lines of their own and changing from choice to choice. CPU time of this thread.
- * usage: policy-load POLICY PATHS; prints "ns_per_choice X".
+ * Measures the thread CPU time of one path selection, that is, of a policy's choose() with PATHS
+ * paths. The load counters of each nexus are on separate cache lines and change between calls.
+ *
+ * Usage: policy-load POLICY PATHS
+ * Prints "ns_per_choice X".
  */
 #include <stdio.h>
 #include <stdlib.h>

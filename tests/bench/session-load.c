@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The session core alone, without sockets: rounds of 4K reads or writes at a queue depth. What
- * belongs to the session happens inside measured_round(), so that callgrind can count just that
- * (tests/bench/session-instructions).
+ * Benchmark of the iSCSI session state machine without sockets: rounds of 4 KiB reads or writes at
+ * a given queue depth. All session code runs inside the measured_*() functions, so that callgrind
+ * can count only that code (see tests/bench/session-instructions).
  *
- *	session-load read|write|copy DEPTH ROUNDS DIGESTS(0|1)
+ * Usage: session-load read|write|copy DEPTH ROUNDS DIGESTS(0|1)
  *
- * Prints the number of I/Os and how many allocations they made.
+ * Prints the number of I/Os and the number of memory allocations that they caused.
  */
 #include <stdio.h>
 
@@ -51,7 +51,7 @@ __attribute__((noinline)) void measured_submit(struct load *load);
 __attribute__((noinline)) void measured_receive(struct load *load);
 __attribute__((noinline)) void measured_copy(struct load *load);
 
-/** Submit @depth commands, gather and send them. */
+/** measured_submit - submit ->depth commands, gather their PDUs and mark them as sent. */
 void measured_submit(struct load *load)
 {
 	static const uint8_t cdb[16] = { 0x88, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 8 };
@@ -79,7 +79,7 @@ void measured_submit(struct load *load)
 	iscsi_session_sent(load->session, bytes);
 }
 
-/** Receive all answers; tell the time once. */
+/** measured_receive - pass all responses to the session, then advance its clock once. */
 void measured_receive(struct load *load)
 {
 	const uint8_t *bytes = load->answers;
@@ -99,7 +99,7 @@ void measured_receive(struct load *load)
 		exit(1);
 }
 
-/** The floor: the copies alone. */
+/** measured_copy - only copy the data, which gives the lower bound for the cost of a read. */
 void measured_copy(struct load *load)
 {
 	for (unsigned int i = 0; i < load->depth; i++)

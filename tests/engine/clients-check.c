@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What clients may rely on when others come and go; see clients.sh. */
+/*
+ * Tests of the engine's NBD server with several clients: write ordering across disconnects, memory
+ * limits, and errors reported by the target. clients.sh starts the targets and runs this program.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,10 +26,10 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define PATIENCE_MS 20000 /* of a machine that does many things at once */
-#define SILENCE_MS 300    /* after which we take it that no answer comes */
+#define PATIENCE_MS 20000 /* generous, because the host may be under heavy load */
+#define SILENCE_MS 300    /* how long to wait before concluding that no reply will arrive */
 #define BLOCK 512
-#define MUTE_BYTE (2048 * BLOCK) /* I/O that begins there is never answered */
+#define MUTE_BYTE (2048 * BLOCK) /* the target never completes I/O that starts here */
 
 enum { NBD_READ, NBD_WRITE, NBD_DISCONNECT, NBD_FLUSH };
 #define EIO_ON_THE_WIRE 5
@@ -74,7 +77,7 @@ static bool has_reply(void *owner)
 	return poll(&wait, 1, 0) == 1;
 }
 
-/** The error of the next reply; NO_REPLY: none came. */
+/** receive_reply - return the error field of the next NBD reply, or NO_REPLY on timeout. */
 static int reply(int client, uint32_t patience_ms)
 {
 	uint8_t header[16];
@@ -139,14 +142,14 @@ static int set_up_little_memory(void **state)
 		     getenv("PATHD_PORTAL_1"));
 }
 
-/* A unit whose blocks have 4096 bytes. */
+/* Use a LUN with a block size of 4096 bytes. */
 static int set_up_large(void **state)
 {
 	memset(&rig, 0, sizeof(rig));
 	return start("iqn.2026-01.org.example:null", getenv("PATHD_PORTAL_LARGE"), NULL);
 }
 
-/* Its faults are in clients.sh. */
+/* Use the scripted target. clients.sh defines the errors that it returns. */
 static int set_up_faulty(void **state)
 {
 	memset(&rig, 0, sizeof(rig));
@@ -166,7 +169,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* ---- other clients ---- */
+/* ---- write ordering and sockets ---- */
 
 static void a_write_of_a_dead_client_comes_before_newer_ones(void **state)
 {
@@ -181,7 +184,7 @@ static void a_write_of_a_dead_client_comes_before_newer_ones(void **state)
 	ask(client, NBD_WRITE, MUTE_BYTE + BLOCK, 1, 'b');
 	assert_int_equal(reply(client, SILENCE_MS), NO_REPLY);
 	ask(client, NBD_WRITE, MUTE_BYTE + 2 * BLOCK, 1, 'b');
-	assert_int_equal(reply(client, PATIENCE_MS), 0); /* it has nothing to do with it */
+	assert_int_equal(reply(client, PATIENCE_MS), 0); /* this write does not overlap */
 	close(client);
 }
 
@@ -227,7 +230,7 @@ static void what_was_asked_for_before_a_disconnect_is_done(void **state)
 	uint8_t data[4 * BLOCK];
 	int client = connect_client();
 
-	rig.unit.max_transfer_blocks = 1; /* each block is an I/O of its own */
+	rig.unit.max_transfer_blocks = 1; /* split the write into one I/O per block */
 	assert_true(rig_publish(&rig));
 	plane_engine.session_drop(rig.plane, 0);
 	plane_engine.session_drop(rig.plane, 1);
@@ -263,7 +266,7 @@ static uint64_t cpu_ms(void)
 
 #define HOARDERS 40
 #define LARGE_BLOCKS ((2 << 20) / BLOCK)
-#define LONG_BLOCKS ((16 << 20) / BLOCK) /* more than the sockets hold */
+#define LONG_BLOCKS ((16 << 20) / BLOCK) /* more than the socket buffers can hold */
 
 static unsigned int resident_mib(void)
 {
@@ -283,7 +286,7 @@ static bool nothing_is_on_its_way(void *owner)
 	       stats.ios > 0;
 }
 
-/* They ask for 64 MiB each, and never take an answer. */
+/* Each stalled client requests 64 MiB of reads and never receives a reply. */
 static void who_takes_no_answers_leaves_memory_to_others(void **state)
 {
 	const unsigned int before_mib = resident_mib();
@@ -299,20 +302,20 @@ static void who_takes_no_answers_leaves_memory_to_others(void **state)
 	client = connect_client();
 	ask(client, NBD_READ, 0, 1, 0);
 	assert_int_equal(reply(client, PATIENCE_MS), 0);
-	/* Sanitizers keep what was freed for a while. */
+	/* The limit is generous because sanitizers keep freed memory in quarantine. */
 	assert_in_range(resident_mib() - before_mib, 0, 5 * MEMORY_MIB);
 	close(client);
 	for (size_t i = 0; i < HOARDERS; i++)
 		close(hoarders[i]);
 	await_clients(0);
-	/* All of it is there again. */
+	/* All buffer memory must be available again. */
 	client = connect_client();
 	ask(client, NBD_READ, 0, (32 << 20) / BLOCK, 0);
 	assert_int_equal(reply(client, PATIENCE_MS), 0);
 	close(client);
 }
 
-/** A write whose sender does nothing else until all of it is taken. */
+/** A write from a client that receives nothing until it has sent the whole request. */
 struct long_write {
 	int client;
 	size_t sent;
@@ -329,7 +332,10 @@ static bool is_sent(void *owner)
 	return write->sent == sizeof(write->bytes);
 }
 
-/* It holds memory itself, as its last answer waits for it; so it has no part in the first free one. */
+/*
+ * The client holds buffer memory for a read reply that it has not received, so it ranks behind the
+ * clients that hold none. It must still resume when other clients release their memory.
+ */
 static void who_blocks_in_sending_goes_on_when_there_is_memory(void **state)
 {
 	static struct long_write write;
@@ -380,7 +386,7 @@ static gid_t group_of(const char *map)
 	return status.st_gid;
 }
 
-/* Somebody has removed the socket of one map. */
+/* The socket file of one map has been deleted. The other sockets must still get the new group. */
 static void all_other_sockets_get_their_group(void **state)
 {
 	const gid_t group = group_of("rig") + 1;
@@ -417,7 +423,7 @@ static void a_client_without_a_descriptor_waits_in_peace(void **state)
 	close(client);
 }
 
-/* ---- answers of the target ---- */
+/* ---- errors reported by the target ---- */
 
 static int flush(int client)
 {
@@ -432,9 +438,10 @@ static void a_flush_tells_what_a_check_heard(void **state)
 
 	assert_int_equal(rig_execute(&rig, &check).status, SCSI_CHECK_CONDITION);
 	assert_int_equal(flush(client), EIO_ON_THE_WIRE);
-	assert_int_equal(flush(client), 0); /* it is told once */
+	assert_int_equal(flush(client), 0); /* the error is reported only once */
 	assert_int_equal(rig_execute(&rig, &check).status, SCSI_CHECK_CONDITION);
-	assert_int_equal(flush(client), EIO_ON_THE_WIRE); /* with a recovered error of its own */
+	/* although the flush itself returns RECOVERED ERROR */
+	assert_int_equal(flush(client), EIO_ON_THE_WIRE);
 	assert_int_equal(flush(client), 0);
 	close(client);
 }
@@ -453,7 +460,10 @@ static void a_path_out_of_service_is_heard_too(void **state)
 	close(client);
 }
 
-/** Without a turn of the loop, which would hear of it. */
+/**
+ * await_error - wait for an I/O error on the first path without running the event loop, so that the
+ * fixture is not notified of the error yet.
+ */
 static void await_error(void)
 {
 	struct plane_path_stats stats;
@@ -472,7 +482,7 @@ static void a_table_from_before_a_doubt_does_not_end_it(void **state)
 	const int client = connect_client();
 
 	ask(client, NBD_WRITE, 0, 1, 'a');
-	await_error(); /* its unit attention: inquiry data has changed */
+	await_error(); /* unit attention: INQUIRY DATA HAS CHANGED */
 	rig.paths[0].admission++;
 	assert_true(rig_publish(&rig));
 	assert_int_equal(reply(client, SILENCE_MS), NO_REPLY);
@@ -494,10 +504,11 @@ static void what_one_session_hears_holds_the_others(void **state)
 	const int writer = connect_client();
 
 	ask(reader, NBD_READ, 0, 1, 0);
-	assert_true(rig_run(&rig, has_doubts, NULL, PATIENCE_MS)); /* LUNs have changed */
+	/* REPORTED LUNS DATA HAS CHANGED */
+	assert_true(rig_run(&rig, has_doubts, NULL, PATIENCE_MS));
 	ask(writer, NBD_WRITE, BLOCK, 1, 'b');
 	assert_int_equal(reply(writer, SILENCE_MS), NO_REPLY);
-	rig.paths[1].doubts = rig.seen.doubts; /* the second unit said who it is */
+	rig.paths[1].doubts = rig.seen.doubts; /* mark the second path as revalidated */
 	assert_true(rig_publish(&rig));
 	assert_int_equal(reply(writer, PATIENCE_MS), 0);
 	assert_int_equal(reply(reader, PATIENCE_MS), 0);
@@ -509,7 +520,7 @@ static void more_data_than_asked_for_is_no_success(void **state)
 {
 	int client;
 
-	/* As if it was formatted anew since. */
+	/* Publish a wrong block size, as if the LUN had been reformatted since it was probed. */
 	plane_engine.map_remove(rig.plane, RIG_MAP, true);
 	rig.unit.block_size = BLOCK;
 	assert_true(rig_publish(&rig));

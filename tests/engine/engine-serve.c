@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The engine without its manager, for tests and measurements: serves one map until SIGTERM. */
+/*
+ * Runs the engine data plane without the manager, for tests and benchmarks. It exports one map over
+ * NBD until it receives SIGTERM.
+ */
 #include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
@@ -117,7 +120,7 @@ static int on_signal(sd_event_source *source, const struct signalfd_siginfo *inf
 	return sd_event_exit(sd_event_source_get_event(source), 0);
 }
 
-/** SIGUSR1: the longest I/O since the last one. */
+/** On SIGUSR1, print the map's statistics, including the longest I/O since the previous SIGUSR1. */
 static int on_question(sd_event_source *source, const struct signalfd_siginfo *info, void *userdata)
 {
 	struct rig *rig = userdata;

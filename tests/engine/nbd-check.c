@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What an NBD client may expect of a map; the socket comes as PATHD_NBD_SOCKET. */
+/*
+ * Tests of the engine's NBD server with libnbd as the client. The environment variable
+ * PATHD_NBD_SOCKET gives the path of the map's socket.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +19,7 @@
 
 #define KIB 1024u
 #define MIB (1024u * KIB)
-#define HANG_MS 20000 /* nothing at all for so long: it never comes */
+#define HANG_MS 20000 /* no progress for this long is treated as a hang */
 
 static struct nbd_handle *dial(const char *export_name, bool structured)
 {
@@ -24,7 +27,8 @@ static struct nbd_handle *dial(const char *export_name, bool structured)
 
 	nbd_set_export_name(nbd, export_name);
 	nbd_set_request_structured_replies(nbd, structured);
-	nbd_set_strict_mode(nbd, 0); /* let wrong requests through: the server must refuse them */
+	/* let libnbd send invalid requests, which the server must reject */
+	nbd_set_strict_mode(nbd, 0);
 	if (nbd_connect_unix(nbd, getenv("PATHD_NBD_SOCKET")) < 0) {
 		nbd_close(nbd);
 		return NULL;
@@ -102,7 +106,7 @@ static void wrong_requests_are_refused(void **state)
 	expect_error(nbd_pwrite(nbd, bytes, 100, 0, 0), EINVAL);
 	expect_error(nbd_pread(nbd, bytes, 1024, size - 512, 0), EINVAL);
 	expect_error(nbd_pwrite(nbd, bytes, 1024, size - 512, 0), ENOSPC);
-	/* And the connection is in order after each. */
+	/* The connection must still work after the errors. */
 	assert_return_code(nbd_pread(nbd, bytes, 512, size - 512, 0), nbd_get_errno());
 }
 
@@ -120,7 +124,7 @@ static void zeroes_are_written(void **state)
 		memset(bytes + 512, 0, 3 * MIB + 512);
 		expect_data(nbd, 64 * MIB, bytes, 4 * MIB);
 	}
-	/* More than any payload could carry. */
+	/* This range is larger than the maximum payload of a request. */
 	assert_return_code(nbd_zero(nbd, 100 * MIB, 64 * MIB, 0), nbd_get_errno());
 	memset(bytes, 0, 4 * MIB);
 	expect_data(nbd, 160 * MIB, bytes, 4 * MIB);
@@ -177,7 +181,10 @@ static void connections_see_one_volume(void **state)
 	nbd_close(other);
 }
 
-/** Many at once: more than the server takes in one go. */
+/**
+ * run_many - submit @count concurrent reads, more than the server accepts at a time, and wait for
+ * all of them.
+ */
 static void run_many(struct nbd_handle *nbd, unsigned int count, size_t length)
 {
 	uint8_t *bytes = malloc(length);
@@ -197,7 +204,7 @@ static void run_many(struct nbd_handle *nbd, unsigned int count, size_t length)
 
 			if (polled < 0)
 				fail_msg("%s", nbd_get_error());
-			assert_int_not_equal(polled, 0); /* a hang */
+			assert_int_not_equal(polled, 0); /* 0 means that the server hangs */
 			continue;
 		}
 		assert_int_equal(nbd_aio_command_completed(nbd, (uint64_t)cookie), 1);
@@ -217,7 +224,7 @@ static void bytes_have_no_limit_for_the_client(void **state)
 	run_many(*state, 12, 32 * MIB);
 }
 
-/** A client that goes with its requests in flight leaves nothing behind. */
+/** Clients that disconnect with requests in flight must not affect the remaining client. */
 static void a_client_may_vanish(void **state)
 {
 	static uint8_t bytes[MIB];
@@ -235,7 +242,10 @@ static void a_client_may_vanish(void **state)
 	assert_return_code(nbd_pread(*state, bytes, 512, 0, 0), nbd_get_errno());
 }
 
-/** Reads behind the unit's real end: the replies are a hundredth of what was asked for. */
+/**
+ * The map is larger than the LUN. Reads beyond the end of the LUN fail, so the target's responses
+ * are much shorter than the engine expects. They must still be processed; see coalesce.sh.
+ */
 static void short_replies_come_through(void **state)
 {
 	struct nbd_handle *nbd = *state;
@@ -246,7 +256,7 @@ static void short_replies_come_through(void **state)
 		int64_t cookie;
 
 		while (started < 6000 && started - done < 32) {
-			/* One in eight is a good one. */
+			/* One read in eight is within the LUN and succeeds. */
 			const uint64_t offset = started % 8 ? 100 * (uint64_t)MIB : MIB;
 
 			assert_true(nbd_aio_pread(nbd, bytes, sizeof(bytes), offset,
@@ -272,7 +282,7 @@ static void a_read_only_volume_is_not_written(void **state)
 	if (nbd_is_read_only(nbd) != 1)
 		skip();
 	expect_error(nbd_pwrite(nbd, bytes, 512, 0, 0), EPERM);
-	/* Not offered to a read-only client. */
+	/* A read-only export does not advertise NBD_CMD_WRITE_ZEROES. */
 	expect_error(nbd_zero(nbd, 512, 0, 0), EINVAL);
 	assert_return_code(nbd_pread(nbd, bytes, 512, 0, 0), nbd_get_errno());
 }

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* nbd-one read|write - one I/O; prints "ok MS" or "errno NUMBER MS". */
+/*
+ * Usage: nbd-one read|write
+ *
+ * Performs one I/O on the export at $PATHD_NBD_SOCKET and prints "ok MS" or "errno NUMBER MS",
+ * where MS is the duration in milliseconds.
+ */
 #include <libnbd.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The order of overlapping I/O around a lost write. The first path swallows everything, is found
- * dead after PATH_TIMEOUT_MS, and its lost write is held for REINSTATE_TIMEOUT_MS more; see order.sh.
+ * Tests that I/O which overlaps an unacknowledged write waits for that write. order.sh makes the
+ * first path drop all traffic. The engine fails that path after PATH_TIMEOUT_MS, and holds the
+ * unacknowledged write for another REINSTATE_TIMEOUT_MS before it resends it.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,8 +26,8 @@ struct story {
 	struct nbd_handle *nbd;
 	uint64_t start_ms;
 	int64_t cookies[COUNT];
-	uint64_t done_ms[COUNT]; /* since start; 0: not yet */
-	int place[COUNT];        /* in the order of completion, from 1 */
+	uint64_t done_ms[COUNT]; /* relative to start_ms; 0: not complete yet */
+	int place[COUNT];        /* position in completion order, from 1 */
 	int completed;
 	uint8_t data[COUNT][BLOCK];
 };
@@ -39,7 +40,11 @@ static uint64_t now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/** Takes completions until @until_ms since start, or until the I/O @wanted (COUNT: all) is done. */
+/**
+ * run_until - record completions until I/O @wanted has completed or the time @until_ms, relative to
+ * start_ms, is reached.
+ * @wanted: COUNT waits for all I/Os
+ */
 static void run_until(struct story *story, int wanted, uint64_t until_ms)
 {
 	for (;;) {
@@ -75,10 +80,10 @@ static void overlapping_io_keeps_its_order(void **state)
 	story->start_ms = now_ms();
 	story->cookies[LOST_WRITE] =
 		nbd_aio_pwrite(story->nbd, story->data[LOST_WRITE], BLOCK, 0, NBD_NULL_COMPLETION, 0);
-	run_until(story, COUNT, PATH_TIMEOUT_MS + 200); /* the loss was noticed */
+	run_until(story, COUNT, PATH_TIMEOUT_MS + 200); /* the path has failed by then */
 	assert_int_equal(story->done_ms[LOST_WRITE], 0);
 
-	/* Half of it overlaps; that is enough. */
+	/* These two overlap only half of the first write, which is enough to delay them. */
 	story->cookies[LATER_WRITE] = nbd_aio_pwrite(story->nbd, story->data[LATER_WRITE], BLOCK,
 						     BLOCK / 2, NBD_NULL_COMPLETION, 0);
 	story->cookies[LATER_READ] = nbd_aio_pread(story->nbd, story->data[LATER_READ], BLOCK,
@@ -86,7 +91,7 @@ static void overlapping_io_keeps_its_order(void **state)
 	story->cookies[OTHER_WRITE] = nbd_aio_pwrite(story->nbd, story->data[OTHER_WRITE], BLOCK,
 						     BLOCK * 2, NBD_NULL_COMPLETION, 0);
 	run_until(story, OTHER_WRITE, PATH_TIMEOUT_MS + REINSTATE_TIMEOUT_MS - 500);
-	assert_int_not_equal(story->done_ms[OTHER_WRITE], 0); /* it has nothing to do with it */
+	assert_int_not_equal(story->done_ms[OTHER_WRITE], 0); /* this write does not overlap */
 	assert_int_equal(story->done_ms[LOST_WRITE], 0);
 	assert_int_equal(story->done_ms[LATER_WRITE], 0);
 	assert_int_equal(story->done_ms[LATER_READ], 0);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What the engine owes persistent reservations, against a target that has them; see
- * reservations.sh. Session 0 is a peer that reserves the unit, session 1 carries the map's I/O.
+ * Tests of how the engine handles persistent reservations and LOGICAL UNIT RESET; reservations.sh
+ * starts the target. Session 0 acts as another node that reserves the LUN. Session 1 handles the
+ * I/O of the map.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,9 +21,9 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define PATIENCE_MS 20000 /* of a machine that does many things at once */
-#define SILENCE_MS 300    /* after which we take it that no answer comes */
-#define MUTE_BYTE (2048 * 512) /* I/O that begins there is never answered */
+#define PATIENCE_MS 20000 /* generous, because the host may be under heavy load */
+#define SILENCE_MS 300    /* how long to wait before concluding that no reply will arrive */
+#define MUTE_BYTE (2048 * 512) /* the target never completes I/O that starts here */
 
 #define PEER 0
 #define OURS 1
@@ -101,7 +102,7 @@ static int tear_down(void **state)
 	};
 
 	close(client);
-	if (rig.paths[PEER].up) { /* register whatever was there, and clear it */
+	if (rig.paths[PEER].up) { /* REGISTER AND IGNORE EXISTING KEY, then CLEAR */
 		rig_execute(&rig, &clear);
 		persistent_reserve_out(PEER, CLEAR, PEER_KEY, 0);
 	}
@@ -115,7 +116,7 @@ static void reserve_by_peer(void)
 	assert_int_equal(persistent_reserve_out(PEER, RESERVE, PEER_KEY, 0), SCSI_GOOD);
 }
 
-/* ---- a client of the map ---- */
+/* ---- NBD client ---- */
 
 static void ask(uint16_t command, uint64_t offset)
 {
@@ -136,7 +137,10 @@ static bool has_reply(void *owner)
 	return poll(&wait, 1, 0) == 1;
 }
 
-/** The error of the next reply to a write, or of one that failed; NO_REPLY: none came. */
+/**
+ * receive_reply - return the error field of the next NBD reply, or NO_REPLY on timeout. The payload
+ * of a successful read is not consumed.
+ */
 static int reply(uint32_t patience_ms)
 {
 	uint8_t header[16];
@@ -157,7 +161,10 @@ static void await_verdicts(unsigned int count)
 	assert_true(rig_run(&rig, has_verdicts, &count, PATIENCE_MS));
 }
 
-/** The manager looked at the keys; @admit: and found the path good. */
+/**
+ * publish_check - report to the engine that the manager has read the reservation keys.
+ * @admit: also enable our path again
+ */
 static void publish_check(bool admit)
 {
 	rig.checks++;
@@ -226,14 +233,17 @@ static void a_reset_brings_back_what_the_unit_dropped(void **state)
 	rig.paths[PEER].unusable = false;
 	assert_true(rig_publish(&rig));
 	ask(NBD_READ, MUTE_BYTE);
-	/* Small ones that arrive together would go over one path. */
+	/*
+	 * Wait before sending the second read: the engine sends small I/Os that arrive together on
+	 * the same path.
+	 */
 	assert_true(rig_run(&rig, one_is_on_its_way, NULL, PATIENCE_MS));
 	ask(NBD_READ, MUTE_BYTE);
 	assert_true(rig_run(&rig, two_are_on_their_way, NULL, PATIENCE_MS));
 	result = reset_unit(PEER);
 	assert_int_equal(result.outcome, PLANE_OUTCOME_ANSWERED);
 	assert_int_equal(result.status, SCSI_GOOD);
-	/* Long before their own time limit, and no path is blamed for it. */
+	/* Both reads must be resent long before their command timeout, without failing a path. */
 	assert_true(rig_run(&rig, both_were_sent_again, NULL, PATIENCE_MS));
 	assert_true(rig_run(&rig, two_are_on_their_way, NULL, PATIENCE_MS));
 	assert_int_equal(rig.seen.downs, 0);
@@ -245,7 +255,7 @@ static void a_reset_without_a_session_is_not_sent(void **state)
 	assert_int_equal(reset_unit(5).outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
-/* ---- protected ---- */
+/* ---- maps that use persistent reservations (->protected) ---- */
 
 static void a_conflict_goes_up_where_nobody_looks_at_keys(void **state)
 {
@@ -264,7 +274,7 @@ static void a_conflict_waits_for_the_check_and_a_path(void **state)
 	await_verdicts(1);
 	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
-	rig.paths[OURS].admission++; /* good for others, but the keys were not looked at */
+	rig.paths[OURS].admission++; /* enable the path, but report no check of the keys */
 	assert_true(rig_publish(&rig));
 	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
 	publish_check(false);
@@ -279,7 +289,7 @@ static void a_path_with_a_conflict_is_out_until_admitted(void **state)
 	await_verdicts(1);
 	publish_check(false);
 	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
-	assert_int_equal(rig.seen.verdicts, 1); /* it was not sent */
+	assert_int_equal(rig.seen.verdicts, 1); /* the write was not resent */
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	publish_check(true);
 	assert_int_equal(reply(PATIENCE_MS), 0);
@@ -300,7 +310,7 @@ static void conflicts_without_end_go_up(void **state)
 	reserve_by_peer();
 	ask(NBD_WRITE, 0);
 	for (unsigned int held = 1; held <= 4; held++) {
-		await_verdicts(held); /* each is told, however fast they come */
+		await_verdicts(held); /* every conflict is reported, even in quick succession */
 		assert_int_equal(reply(0), NO_REPLY);
 		publish_check(true);
 	}
@@ -312,21 +322,21 @@ static void a_preempted_attention_is_held_too(void **state)
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	reserve_by_peer();
 	assert_int_equal(persistent_reserve_out(PEER, PREEMPT, PEER_KEY, OUR_KEY), SCSI_GOOD);
-	ask(NBD_READ, 0); /* which the reservation allows */
+	ask(NBD_READ, 0); /* the reservation type allows reads */
 	await_verdicts(1);
 	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
 	publish_check(true);
 	assert_int_equal(reply(PATIENCE_MS), 0);
 }
 
-/* ---- blocked ---- */
+/* ---- maps that reject all I/O (->blocked) ---- */
 
 static void a_blocked_map_refuses_what_was_held_and_what_is_new(void **state)
 {
 	reserve_by_peer();
 	ask(NBD_WRITE, 0);
 	await_verdicts(1);
-	ask(NBD_WRITE, 4096); /* no path: queued */
+	ask(NBD_WRITE, 4096); /* queued, because no path is usable */
 	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
 	block(true);
 	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
@@ -348,7 +358,8 @@ static void a_blocked_map_sends_nothing_again(void **state)
 	ask(NBD_WRITE, MUTE_BYTE);
 	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
 	block(true);
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY); /* nobody knows yet what became of it */
+	/* the outcome of the write is still unknown */
+	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
 	assert_int_equal(reset_unit(OURS).status, SCSI_GOOD);
 	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
 	assert_true(plane_engine.session_stats(rig.plane, OURS, &stats));

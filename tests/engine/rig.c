@@ -47,7 +47,7 @@ static void tell(struct rig *rig, const char *format, ...)
 		rig->options.on_event(rig->options.owner, line);
 }
 
-/* ---- login, in one blocking piece ---- */
+/* ---- blocking login ---- */
 
 static int dial(const char *portal)
 {
@@ -320,7 +320,7 @@ static bool read_capacity(struct rig *rig)
 {
 	uint8_t data[32];
 
-	/* The first commands of a new nexus may bring unit attentions. */
+	/* The first commands on a new I_T nexus may return unit attentions, so retry. */
 	for (int attempt = 0; attempt < 5; attempt++) {
 		struct plane_command command = { .data = data, .data_length = sizeof(data),
 						 .timeout_ms = 5000 };

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A stand-in for the manager: logs in, attaches sessions, publishes one map over all of them,
- * logs in again when one is lost. It verifies nothing: the tests know their target.
+ * Test fixture that replaces the manager in tests of the engine data plane. It logs in to each
+ * portal, attaches the sessions, publishes one map with a path on each session, and reconnects when
+ * a session fails. It does not verify the identity of the LUN, because the tests control their
+ * target.
  */
 #pragma once
 
@@ -15,36 +17,37 @@
 #define RIG_PATHS_MAX 8
 #define RIG_MAP 7
 
-/** What a test wants; fill it before rig_start(). */
+/** Fixture settings. Fill them in before calling rig_start(). */
 struct rig_options {
 	const char *target_name;
 	const char *portals[RIG_PATHS_MAX]; /* ADDRESS:PORT */
 	size_t portal_count;
 	const char *run_dir;
 	const char *policy; /* default round-robin */
-	struct plane_session_config session; /* ids are the rig's; zero fields get defaults */
+	/* the fixture sets the IDs; most zero fields get defaults */
+	struct plane_session_config session;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
 	uint32_t rr_min_io;
-	uint64_t claim_bytes; /* instead of the unit's capacity; 0: its own */
-	bool stay_down;   /* no new login after a loss */
-	uint32_t reinstate_ms; /* lost writes go after this at the latest; default 3000 */
-	bool no_proof;         /* a new login does not let them go */
+	uint64_t claim_bytes; /* capacity to publish; 0: the real capacity of the LUN */
+	bool stay_down;   /* do not reconnect a failed session */
+	uint32_t reinstate_ms; /* longest hold of unacknowledged writes; default 3000 */
+	bool no_proof;         /* a reconnect does not release unacknowledged writes */
 	const struct plane_nbd *nbd; /* NULL: the engine's defaults */
-	bool verbose;     /* a line for each event on stdout */
+	bool verbose;     /* print each event to stdout */
 	void (*on_event)(void *owner, const char *line);
 	void *owner;
 };
 
 struct rig_path {
-	uint32_t nexus; /* the present one */
+	uint32_t nexus; /* number of the current nexus */
 	uint32_t lost_nexus;
 	bool up;
-	bool unusable; /* published as such */
+	bool unusable; /* publish the path as not usable */
 	uint32_t admission;
 	uint64_t doubts;
 	sd_event_source *retry;
-	sd_event_source *proof; /* time is over */
+	sd_event_source *proof; /* timer that releases unacknowledged writes after reinstate_ms */
 	struct rig *rig;
 };
 
@@ -52,12 +55,12 @@ struct rig_seen {
 	unsigned int downs;
 	enum plane_down last_reason;
 	unsigned int verdicts;
-	uint64_t doubts; /* the last one told */
+	uint64_t doubts; /* latest LUN revalidation generation that the engine reported */
 	unsigned int starved;
 	unsigned int fed;
 	unsigned int expired;
 	unsigned int clients;
-	const char *full; /* why clients are turned away; NULL: they are not */
+	const char *full; /* why new clients are rejected; NULL while they are accepted */
 };
 
 struct rig {
@@ -66,29 +69,43 @@ struct rig {
 	struct plane *plane;
 	struct rig_path paths[RIG_PATHS_MAX];
 	struct plane_unit unit;
-	bool protected; /* these three as in struct plane_map_config */
+	bool protected; /* these three are copied to struct plane_map_config */
 	bool blocked;
 	uint32_t checks;
 	struct rig_seen seen;
 };
 
-/** Logs in everywhere, reads the capacity, publishes. False: the reason is on stderr. */
+/**
+ * rig_start - start the engine, log in to all portals, read the capacity and publish the map.
+ *
+ * Returns false on failure. All errors except login failures are printed to stderr.
+ */
 bool rig_start(struct rig *rig);
 void rig_stop(struct rig *rig);
 
-/** Publish the paths that are up. */
+/** rig_publish - publish the map with one path for each session that is logged in. */
 bool rig_publish(struct rig *rig);
 
-/** Log in on one path now. */
+/** rig_login - log in to portal @index and attach the session. Blocks during the login. */
 bool rig_login(struct rig *rig, size_t index);
 
-/** Run the loop until @condition(@owner) or @timeout_ms. Returns the condition. */
+/**
+ * rig_run - run the event loop until @condition(@owner) is true or @timeout_ms has passed.
+ *
+ * Returns false on timeout.
+ */
 bool rig_run(struct rig *rig, bool (*condition)(void *owner), void *owner, uint32_t timeout_ms);
 
-/** One command on a session, waited for. */
+/** rig_execute - send one SCSI command and run the event loop until it completes (20 s at most). */
 struct plane_result rig_execute(struct rig *rig, struct plane_command *command);
 
-/** As an old NBD client: EXPORT_NAME of the default export. Returns the socket, or -1. */
+/**
+ * rig_connect - connect to the map as an NBD client and select the default export with
+ * NBD_OPT_EXPORT_NAME.
+ * @size_bytes: receives the size of the export
+ *
+ * Returns the socket, or -1 on failure.
+ */
 int rig_connect(const struct rig *rig, uint64_t *size_bytes);
 
 uint64_t rig_now_ms(void);

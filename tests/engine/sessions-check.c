@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions, commands and maps through the plane's table; see sessions.sh. */
+/*
+ * Tests of sessions, commands and maps through the engine's struct plane_ops. sessions.sh starts
+ * the target and runs this program.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +22,7 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define PATIENCE_MS 20000 /* of a machine that does many things at once */
+#define PATIENCE_MS 20000 /* generous, because the host may be under heavy load */
 
 static struct rig rig;
 
@@ -91,7 +94,7 @@ static void commands_are_answered(void **state)
 	assert_int_equal(result.status, SCSI_GOOD);
 	assert_in_range(result.transferred, 36, sizeof(data));
 
-	/* No such unit: the sense comes along. */
+	/* A command to a LUN that does not exist must return sense data. */
 	command = test_unit_ready(0, scsi_lun_from_number(77));
 	result = rig_execute(&rig, &command);
 	assert_int_equal(result.outcome, PLANE_OUTCOME_ANSWERED);
@@ -108,7 +111,10 @@ static void commands_without_a_session_are_not_sent(void **state)
 
 static void a_session_is_attached_once(void **state)
 {
-	/* The target takes the new login for the same session and ends the old connection. */
+	/*
+	 * The engine rejects the second attach. The target treats the login as session
+	 * reinstatement and closes the old connection, after which an attach succeeds.
+	 */
 	assert_false(rig_login(&rig, 0));
 	assert_true(rig_run(&rig, is_down, NULL, PATIENCE_MS));
 	assert_true(rig_login(&rig, 0));
@@ -203,7 +209,7 @@ static void a_removed_map_is_gone(void **state)
 	assert_int_equal(access(path, F_OK), -1);
 	assert_false(plane_engine.map_stats(rig.plane, RIG_MAP, false, &stats));
 	rig_run(&rig, never, NULL, 50);
-	/* The same number and name may come again. */
+	/* The ID and the name of a removed map can be reused. */
 	assert_true(rig_publish(&rig));
 	assert_int_equal(access(path, F_OK), 0);
 }
@@ -227,7 +233,8 @@ static void a_resized_map_is_seen_by_the_next_client(void **state)
 	assert_int_equal(before, blocks * rig.unit.block_size);
 	rig.unit.capacity_blocks = blocks * 2;
 	assert_true(rig_publish(&rig));
-	assert_true(rig_run(&rig, has_client, NULL, PATIENCE_MS)); /* the first one is still there */
+	/* the first client is still connected */
+	assert_true(rig_run(&rig, has_client, NULL, PATIENCE_MS));
 	rig_run(&rig, never, NULL, 50);
 	second = rig_connect(&rig, &after);
 	assert_int_equal(after, blocks * 2 * rig.unit.block_size);
@@ -272,7 +279,10 @@ static void statistics_are_there(void **state)
 	assert_false(plane_engine.path_stats(rig.plane, 999, 100, &path));
 }
 
-/* Also where the process is killed: what was not sent by then must not arrive afterwards. */
+/*
+ * SO_LINGER with a timeout of 0 discards unsent data on close, even if the process is killed. Such
+ * data must not reach the target later.
+ */
 static void connections_end_without_sending_more(void **state)
 {
 	size_t found = 0;
@@ -298,7 +308,7 @@ static void closing_with_commands_outstanding_is_safe(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
 		commands[i] = test_unit_ready(i % 2, 0);
-		plane_engine.execute(rig.plane, &commands[i]); /* done() is not called any more */
+		plane_engine.execute(rig.plane, &commands[i]); /* closing must not call done() */
 	}
 	plane_engine.session_logout(rig.plane, 1, 5000);
 	plane_engine.map_remove(rig.plane, RIG_MAP, true);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A configuration file of any content is either taken, and then every value is in its range, or
- * refused with one printable sentence.
+ * Fuzzer for the configuration file parser. Every input must either be accepted with all values in
+ * range, or be rejected with an error message that contains no control characters.
  */
 #include <assert.h>
 #include <ctype.h>

@@ -27,7 +27,7 @@
 #include "game/virtual.h"
 
 #define PORTALS 3
-#define PATHS 32 /* numbers of paths that commands name */
+#define PATHS 32 /* administrator commands use path IDs 1 .. PATHS */
 #define GAME_MS 300000 /* less than the long reinstate-timeout */
 #define OUTAGE_MS 7000 /* more than the default one */
 
@@ -42,8 +42,8 @@ struct game {
 	struct play play;
 	struct config *config;
 	struct daemon daemon;
-	sqlite3 *database; /* in memory for as long as somebody has it open */
-	uint32_t refuses;  /* a bit for each portal */
+	sqlite3 *database; /* keeps the in-memory database alive across restarts */
+	uint32_t refuses;  /* bit mask of the portals that refuse connections */
 	bool answered;
 	bool default_timeout; /* of reinstate-timeout */
 	bool logged_out;      /* a logout was requested in this run */
@@ -100,7 +100,7 @@ static void end_daemon(struct game *game)
 {
 	struct daemon *daemon = &game->daemon;
 
-	pool_drain(daemon->pool); /* what it still reports goes to the manager */
+	pool_drain(daemon->pool); /* the completion callbacks still need the manager */
 	manager_unsubscribe(daemon->subscription);
 	manager_close(daemon->manager);
 	pool_free(daemon->pool, 0);
@@ -128,7 +128,7 @@ static void on_unheard(void *owner, const struct fault *fault)
 {
 }
 
-/* What is set up before the game begins goes well. */
+/* Wait for a setup request to complete. No errors are injected yet, so it must succeed. */
 static void wait_for_answer(struct game *game)
 {
 	while (!game->answered)
@@ -136,7 +136,7 @@ static void wait_for_answer(struct game *game)
 	game->answered = false;
 }
 
-/* To all portals where it is not logged in; what comes of it is told to @reply. */
+/* Log in to every portal that has no session. The result is reported to @reply. */
 static void log_in(struct game *game, const struct manager_reply *reply)
 {
 	static const char *const portals[PORTALS] = { "127.0.0.1:3260", "127.0.0.1:3261",
@@ -152,7 +152,7 @@ static void log_in(struct game *game, const struct manager_reply *reply)
 	check(manager_login(manager, TARGET_NAME, NULL, 0, &persistent, reply, &fault), &fault);
 }
 
-/* An administrator. */
+/* Run the administrator command that @what selects. */
 static void command(struct game *game, uint32_t what)
 {
 	static const char *const policies[] = { "failover", "round-robin", "least-queue-depth" };
@@ -193,7 +193,7 @@ static void command(struct game *game, uint32_t what)
 	}
 }
 
-/* ---- the game ---- */
+/* ---- the simulation ---- */
 
 /* All connections fail for longer than reinstate-timeout, while the target keeps their writes. */
 static void outage(struct game *game)
@@ -310,7 +310,7 @@ static void end_well(struct game *game)
 	network_set(&game->play.target, 0);
 	for (uint32_t id = 1; id <= PATHS; id++)
 		manager_path_reinstate(game->daemon.manager, id, &fault);
-	play_calmly(&game->play, 100); /* a logout may be under way */
+	play_calmly(&game->play, 100); /* a logout may still be in progress */
 	log_in(game, &unheard);
 	play_to_the_end(&game->play, NULL, NULL);
 }

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * SendTargets against a target that says anything. Input: piece size, then PDUs of opcode, flags,
- * length (2), damage, data. What must hold: only legal requests, and a list of valid records.
+ * Fuzzer for SendTargets discovery with arbitrary responses from the target. The initiator must
+ * send only valid requests, and the resulting list must contain only valid records.
+ *
+ * The first input byte is the size of the chunks in which data is received. Each following PDU
+ * consists of opcode, flags, data length (2 bytes), a byte that corrupts the header, and data.
  */
 #include <stddef.h>
 #include <stdint.h>

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Any table and any status line: up to the first newline the table, then the status. What was
- * read as plain comes back the same when written and read again; a status that is refused leaves
- * the table as it was; a table is no change from itself, and what is asked for brings one table
- * to another's states.
+ * Fuzzer for the dm-multipath table and status parsers. The input is a table, a newline and a
+ * status line. Invariants:
+ * - A table that uses only features that pathd writes (->plain) is unchanged by formatting and
+ *   parsing it again.
+ * - A rejected status line leaves the table unchanged.
+ * - The messages from dm_change_find() change the path states of one table to those of another,
+ *   after which no further message is needed.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -53,7 +56,7 @@ static bool has_twins(const struct dm_table *table)
 	return false;
 }
 
-/* @want has no twins: the manager's maps have none. */
+/* @want must not list a device twice. The manager never creates such a table. */
 static void check_change(const struct dm_table *want, struct dm_table *have)
 {
 	struct dm_change change;

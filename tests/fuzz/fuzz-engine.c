@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The whole engine as a game; see game/play.h. A few lines stand for the manager: they log in, ask each unit
- * whether lost writes are over, look at reservations, and publish.
+ * Fuzzer that runs the whole engine in a deterministic simulation; see game/play.h. A minimal
+ * manager in this file logs in, drains unacknowledged writes on each LUN with an ORDERED read,
+ * acknowledges reservation checks and publishes the maps.
  */
 #include <assert.h>
 #include <string.h>
@@ -16,18 +17,18 @@
 #include "game/virtual.h"
 
 #define SESSIONS 3
-#define MAP 7    /* of unit 0; the next one's follows */
-#define PATH 100 /* session 0 of unit 0; each unit has PATHS_APART numbers */
+#define MAP 7    /* map ID of LUN 0; LUN n has MAP + n */
+#define PATH 100 /* path ID of LUN 0 on session 0; each LUN has PATHS_APART IDs */
 #define PATHS_APART 10
-#define BARRIER_MS 1000 /* our limit: a barrier is given up, and sent again */
+#define BARRIER_MS 1000 /* our limit: the ORDERED read times out and is resent */
 
-/** A unit on one session. */
+/** A path: one LUN on one session. */
 struct game_path {
 	struct game_session *session;
 	uint32_t unit;
-	uint32_t lost; /* nexus whose writes may not be over; 0: none */
+	uint32_t lost; /* nexus whose writes may still execute; 0: none */
 	uint32_t admission;
-	bool asking; /* the barrier is out */
+	bool asking; /* the ORDERED read is outstanding */
 	struct plane_command barrier;
 	uint8_t data[TARGET_BLOCK_BYTES];
 };
@@ -44,9 +45,9 @@ struct game {
 	struct play play;
 	struct plane *plane;
 	struct game_session sessions[SESSIONS];
-	uint32_t rules; /* bits of the input that say how all of it is set up */
-	bool pieces;    /* the units take little at a time */
-	bool protected; /* by reservations: a conflict is no error before the keys were looked at */
+	uint32_t rules; /* input bits that select the configuration */
+	bool pieces;    /* limit the transfer length, so that I/O is split */
+	bool protected; /* hold I/O after a reservation conflict until the keys are checked */
 	uint32_t checks[TARGET_UNITS];
 };
 
@@ -123,7 +124,10 @@ static void on_barrier(struct plane_command *command, const struct plane_result 
 	}
 }
 
-/* A read that begins when all older commands of the unit have ended. */
+/*
+ * Send an ORDERED read. The target starts it only after all older commands to the LUN have
+ * finished.
+ */
 static void ask_barrier(struct game_path *path)
 {
 	struct game_session *session = path->session;
@@ -272,7 +276,7 @@ static const struct plane_events events = {
 	.map_full = on_full,
 };
 
-/* ---- the game ---- */
+/* ---- the simulation ---- */
 
 static void trouble(struct game *game, uint32_t what)
 {
@@ -305,7 +309,7 @@ static void trouble(struct game *game, uint32_t what)
 		plane_engine.session_doubt(game->plane, id);
 		break;
 	case 11:
-		virtual_pass_us(1100000); /* all sessions are silent for too long */
+		virtual_pass_us(1100000); /* longer than the path timeout of all sessions */
 		break;
 	case 12:
 	case 13:

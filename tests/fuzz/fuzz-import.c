@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Whatever others have in their files, an import comes to a file that the daemon takes. The input
- * is a node's record, a line of three hyphens, and multipath.conf.
+ * Fuzzer for the import of open-iscsi and multipath-tools configuration. For any input, the import
+ * must produce a file that the daemon accepts. The input is an open-iscsi node record, a line of
+ * three hyphens, and a multipath.conf.
  */
 #include <assert.h>
 #include <stdint.h>

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The input is what an iSNS server sends, after one byte that says to whom and in which pieces. Whatever it
- * is: we send whole PDUs, and a list holds only names and addresses that could have been typed.
+ * Fuzzer for the iSNS client. The first input byte selects the receiver (query or SCN listener),
+ * its options and the chunk size. The rest is the data from the iSNS server. The client must send
+ * only complete PDUs, and the target list must contain only names and addresses that pass the same
+ * checks as user input.
  */
 #include <assert.h>
 #include <string.h>

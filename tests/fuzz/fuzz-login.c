@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A login against a target that says anything. Input: configuration, piece size, then replies of
- * flags, status (2), length (2), damage, text. What must hold: an end within the request limit,
- * only whole and legal requests, and no session that breaks the configured policy.
+ * Fuzzer for the login phase with arbitrary responses from the target. The login must finish within
+ * the request limit, send only complete and valid requests, and never establish a session that
+ * violates the configured policy.
+ *
+ * The first two input bytes select the configuration and the size of the chunks in which data is
+ * received. Each following response consists of flags, status (2 bytes), text length (2 bytes), a
+ * byte that corrupts the header, and text.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -49,7 +53,7 @@ static struct iscsi_login_config config_of(uint8_t choice)
 	return config;
 }
 
-/* One request, as the target sees it. */
+/* Validate the pending Login Request, copy its header to @header and mark it as sent. */
 static void take_request(struct iscsi_login *login, uint8_t header[ISCSI_BHS_BYTES])
 {
 	const uint8_t *bytes;
@@ -78,7 +82,7 @@ static int give(struct iscsi_login *login, const uint8_t *bytes, size_t size, si
 		size_t length = MIN_OF(size - done, piece);
 
 		length = MIN_OF(length, iscsi_login_want(login));
-		/* A copy without a byte of slack. */
+		/* Use a copy of the exact size, so that AddressSanitizer detects over-reads. */
 		uint8_t *copy = malloc(length);
 
 		MUST(copy);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What anybody may send to the port for metrics. Invariant: only who asks for them gets any. */
+/*
+ * Fuzzer for the HTTP request parser of the metrics port, which needs no authentication. Only a GET
+ * or HEAD request for /metrics may get status 200.
+ */
 #include <assert.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	/* Of its own size, so that a byte read behind it is found. */
+	/* Use a copy of the exact size, so that AddressSanitizer detects over-reads. */
 	char *head = malloc(size ? size : 1);
 	int status;
 

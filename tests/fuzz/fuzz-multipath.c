@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A line that any user may send to multipathd's socket, and its last word as a format.
- * Invariants: words have no quotes, and are the same when they are joined and split again; a heading
- * is as long as the line below it.
+ * Fuzzer for the command lines that any user can send to the multipathd-compatible socket. The last
+ * argument is also used as a format string. Invariants:
+ * - The split arguments contain no quotes, and are unchanged by joining and splitting them again.
+ * - The formatted heading has the same length as the row below it.
  */
 #include <assert.h>
 #include <json-c/json.h>

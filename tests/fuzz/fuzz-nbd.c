@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A client's bytes through handshake and requests. Invariants: never more consumed than given;
- * answers fit; each step makes progress or ends; the same stream cut differently ends alike; what
- * nbd_request_check() lets pass lies inside the volume.
+ * Fuzzer for the NBD handshake and request parser. The input is the byte stream from a client.
+ * Invariants:
+ * - The parser never consumes more bytes than it was given, and its replies fit the output buffer.
+ * - Each step makes progress or ends the handshake.
+ * - The result does not depend on how the stream is split into chunks.
+ * - A request that nbd_request_check() accepts is within the volume.
  */
 #include <assert.h>
 #include <stddef.h>
@@ -39,7 +42,7 @@ static void check_request(const uint8_t *in, bool structured)
 		assert(request.length <= volume.block_max);
 }
 
-/** Feeds the stream in pieces of @piece bytes; returns a digest of all answers. */
+/** feed_stream - parse the stream in chunks of @chunk_bytes and return a hash of all replies. */
 static uint64_t converse(const uint8_t *data, size_t size, size_t piece)
 {
 	struct nbd_handshake handshake = { 0 };
@@ -49,7 +52,7 @@ static uint64_t converse(const uint8_t *data, size_t size, size_t piece)
 	for (;;) {
 		uint8_t out[NBD_OUTPUT_MAX];
 		size_t consumed, out_bytes;
-		/* A copy, so that the sanitizer sees what is read beyond. */
+		/* Use a copy, so that AddressSanitizer detects over-reads. */
 		uint8_t *in = malloc(end - begin + 1);
 		enum nbd_step step;
 

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What comes from the kernel's netlink, and our own mark from its sysfs. Invariants: nothing is
- * read beyond the message; a PDU lies inside it, with a whole header; a step goes forward and never
- * beyond the end; a result is never positive; a mark that is ours says the same when written again.
+ * Fuzzer for iSCSI netlink messages from the kernel, and for the session marker that pathd stores
+ * as the interface name and reads back from sysfs. Invariants:
+ * - No decoder reads beyond the message.
+ * - A decoded PDU is inside the message and has a complete header.
+ * - netlink_message_step() always advances, and never beyond the end.
+ * - The result code of a reply is never positive.
+ * - A valid marker is unchanged by formatting and parsing it again.
  */
 #include <assert.h>
 #include <stddef.h>
@@ -69,7 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_mark(data, size);
 	while (at < size) {
 		const size_t left = size - at;
-		/* A copy, so that the sanitizer sees what is read beyond. */
+		/* Use a copy, so that AddressSanitizer detects over-reads. */
 		uint8_t *bytes = malloc(left);
 		size_t step;
 

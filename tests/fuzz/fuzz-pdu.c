@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Any 48 bytes: a frame that is accepted has lengths within the limits, and a PDU that is
- * accepted has no reserved code in it.
+ * Fuzzer for the decoders of the 48-byte basic header segment. An accepted frame must have lengths
+ * within the limits, and an accepted PDU must not contain a reserved code.
  */
 #include <assert.h>
 #include <stdlib.h>

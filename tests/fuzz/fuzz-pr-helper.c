@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What a guest makes QEMU send: a command block, then its parameter list or the unit's answer.
- * Invariants: what is accepted fits the protocol; a refusal is a whole CHECK CONDITION; no answer
- * is longer than its room.
+ * Fuzzer for the requests that a guest can make QEMU send to the persistent reservation helper. The
+ * input is a CDB, followed by its parameter list or by the response of the LUN. Invariants:
+ * - An accepted request is within the limits of the protocol.
+ * - A rejected request gets CHECK CONDITION with valid sense data.
+ * - No reply exceeds the allocation length.
  */
 #include <assert.h>
 #include <errno.h>
@@ -30,7 +32,9 @@ static void check_out(const uint8_t *cdb, const uint8_t *parameters, size_t leng
 	}
 	assert(length == SCSI_PR_OUT_BYTES && out.type <= 15);
 	assert(out.action <= SCSI_PR_REGISTER_AND_IGNORE);
-	/* As the node whose key the guest uses, and as another one. */
+	/*
+	 * Plan the request on the node that owns the guest's key, and on a node with another key.
+	 */
 	result = reservation_plan(&out, out.key ? out.key : 1, &change, &fault);
 	assert(result == 0 ? change.action != NULL : *fault.text != '\0');
 	result = reservation_plan(&out, ~out.key ? ~out.key : 1, &change, &fault);

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A hostile target during bring-up and afterwards: the input is its answers, one after the other:
- * a byte of kind (below 0x40 good, below 0x80 sense, below 0xc0 status, else transport), a byte of
- * length, data. However it answers, bring-up ends, and a path whose identity changed stays out.
+ * Fuzzer for path initialization with arbitrary responses from the target. The probe must always
+ * terminate, and a path whose LUN has a different WWID in the second probe must stay disabled.
+ *
+ * The input is a sequence of responses, each with a kind byte, a length byte and data. A kind below
+ * 0x40 means GOOD, below 0x80 CHECK CONDITION with sense data, below 0xc0 another status, and
+ * anything else a transport error.
  */
 #include <assert.h>
 #include <string.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Any answer to PERSISTENT RESERVE IN, any text for a key: nothing is read that did not come. */
+/*
+ * Fuzzer for the decoders of PERSISTENT RESERVE IN data and for the parsers of keys, cluster IDs
+ * and node IDs. None of them may read beyond its input.
+ */
 #include <assert.h>
 #include <string.h>
 

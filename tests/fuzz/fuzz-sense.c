@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Any sense data: the decoder is total, the verdict is one of the table's and never asks for what
- * the limits forbid. Byte 0: command class, byte 1: status, the rest is the sense data.
+ * Fuzzer for sense data decoding and error classification. The decoder must handle every input, the
+ * classification must yield a rule from the table, and retries must stay within their limits. Input
+ * byte 0 is the command class, byte 1 the SCSI status, and the rest the sense data.
  */
 #include <assert.h>
 #include <string.h>

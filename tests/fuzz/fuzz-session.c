@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A program for the session: each byte of the input is something the engine, the clock or a
- * hostile target does. Whatever happens, each task comes back exactly once, no byte outside its
- * buffer is written, a task's answer never claims more bytes than asked for, and what is sent
- * is a sequence of whole PDUs.
+ * Fuzzer for the iSCSI session state machine. The input is a sequence of actions by the engine, the
+ * clock and a malicious target. Invariants:
+ * - Each task completes exactly once.
+ * - No byte outside the buffer of a task is written.
+ * - A task never reports more transferred bytes than it requested.
+ * - The session sends only complete PDUs.
  */
 #define PEER_BYTES_MAX	(512U << 10)
 #define PEER_EVENTS_MAX 64
@@ -105,7 +107,10 @@ static void submit(struct game *game)
 	assert(iscsi_session_submit(game->peer->session, &command, &game->itts[index]) == 0);
 }
 
-/* A header of the target with fields of the input; right sequence numbers, mostly. */
+/*
+ * Queue a PDU from the target with header fields from the input. Its sequence numbers are usually
+ * correct.
+ */
 static void say(struct game *game, enum iscsi_opcode opcode)
 {
 	static uint8_t data[65536];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Text keys from a hostile peer: every pair stays inside the buffer and its limits, and what was
- * read and written again reads the same. Names and addresses in the values are held to the same.
+ * Fuzzer for iSCSI text keys from a malicious peer. Every key=value pair must be inside the buffer
+ * and within its length limits, and a parsed value must be unchanged by writing and parsing it
+ * again. The values are also passed to the name and address parsers, with similar checks.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -63,7 +64,7 @@ static void check_names(const char *value)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	/* A copy without a byte of slack: reading past the end is seen. */
+	/* Use a copy of the exact size, so that AddressSanitizer detects over-reads. */
 	char *bytes = malloc(size ? size : 1);
 	struct iscsi_text_reader reader = { .bytes = bytes, .length = size };
 	struct iscsi_text_pair pair;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Uevents: what is decoded lies within the message, and an address survives its way into text. */
+/*
+ * Fuzzer for the uevent decoder. Decoded strings must be inside the message, and a SCSI address
+ * must be unchanged by formatting and parsing it again.
+ */
 #include <stdlib.h>
 #include <string.h>
 

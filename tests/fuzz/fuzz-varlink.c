@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What a client sends: framing, the call's JSON, its check against the interface, and interface
- * descriptions themselves. Invariants: messages do not depend on how the bytes were cut; a call
- * that was accepted is accepted again when written out; a complaint names something.
+ * Fuzzer for Varlink input: message framing, the JSON of a call, its validation against the
+ * interface, and the parser for interface descriptions. Invariants:
+ * - The messages do not depend on how the stream is split into chunks.
+ * - An accepted call is accepted again after it has been serialized.
+ * - Every validation error has a reason.
  */
 #include <assert.h>
 #include <json-c/json.h>
@@ -32,7 +34,7 @@ static void check_call(const struct idl *idl, const struct varlink_call *call)
 	if (!method || !varlink_call_interface_is(call, idl_name(idl)))
 		return;
 	if (idl_check(&method->in, call->parameters, &complaint) < 0)
-		assert(*complaint.reason); /* a parameter may have no name */
+		assert(*complaint.reason); /* the parameter name may be empty */
 }
 
 static void check_message(const struct idl *idl, const char *message, size_t length,
@@ -63,7 +65,7 @@ static void check_message(const struct idl *idl, const char *message, size_t len
 	varlink_call_free(&call);
 }
 
-/* The same bytes in pieces of at most @step. */
+/* Parse @data in chunks of at most @step bytes and return the totals. */
 static struct digest feed(const struct idl *idl, const uint8_t *data, size_t size, size_t step)
 {
 	struct varlink_input input = { 0 };

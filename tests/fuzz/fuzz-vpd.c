@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Any answer to the commands of bring-up: no decoder reads behind its end or makes things up. */
+/*
+ * Fuzzer for the decoders of the responses used in path initialization (INQUIRY, VPD pages, READ
+ * CAPACITY and others). No decoder may read beyond its input or return invalid values.
+ */
 #include <assert.h>
 #include <ctype.h>
 #include <string.h>
@@ -32,7 +35,7 @@ static void check_identity(const uint8_t *data, size_t size)
 		assert(identity.designators[i].offset + identity.designators[i].length <=
 		       DSM_DESIGNATOR_BYTES);
 	}
-	/* A unit is itself, unless it has nothing to tell it by. */
+	/* An identity must match itself, unless it has neither a designator nor a serial number. */
 	match = dsm_identity_compare(&identity, &identity, true, NULL);
 	assert(match == DSM_IDENTITY_SAME ||
 	       (identity.count == 0 && !identity.serial[0] && match == DSM_IDENTITY_DIFFERENT));

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The SCSI disks of the kernel plane, driven by lines of a script. Usage: disks-drive RUN_DIR all|iscsi
- * Reads commands, one a line; prints what became of them and every event, one a line; see disks.sh.
- * PORT is HOST:CHANNEL:TARGET, LUN a decimal number below 256.
+ * Test driver for the SCSI disk layer of the kernel data plane; see scenarios/disks.sh.
+ *
+ * Usage: disks-drive RUN_DIR all|iscsi
+ *
+ * Reads one command per line from stdin, and prints one line for each result and each event. In
+ * commands, PORT is HOST:CHANNEL:TARGET and LUN is a decimal number below 256.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,17 +25,17 @@
 struct drive {
 	struct sd_event *event;
 	struct disks *disks;
-	bool quiet; /* events are counted, not printed */
+	bool quiet; /* count events instead of printing them */
 	size_t changed, removed;
 	char line[512];
 	size_t length;
 };
 
-/** A run of TEST UNIT READY. */
+/** A series of TEST UNIT READY commands. */
 struct run {
 	struct drive *drive;
 	struct disk_port port;
-	uint64_t luns; /* 0 .. luns - 1 in turn */
+	uint64_t luns; /* the commands cycle through LUNs 0 .. luns - 1 */
 	uint64_t begun, ended, good, wanted;
 	uint64_t start_ms;
 };
@@ -40,7 +43,7 @@ struct run {
 struct one {
 	struct plane_command command;
 	struct drive *drive;
-	struct run *run; /* NULL: printed */
+	struct run *run; /* NULL: a single command, whose result is printed */
 	uint64_t start_ms;
 	char name[32];
 	uint8_t data[512];
@@ -129,7 +132,7 @@ static const struct disks_events events = {
 	.overdue = on_overdue,
 };
 
-/* ---- commands to units ---- */
+/* ---- SCSI commands ---- */
 
 static void next_of_run(struct run *run);
 
@@ -201,7 +204,7 @@ static void next_of_run(struct run *run)
 	disks_execute(run->drive->disks, &run->port, &one->command);
 }
 
-/* run PORT LUNS COUNT DEPTH: TEST UNIT READY, DEPTH at a time */
+/* run PORT LUNS COUNT DEPTH: send COUNT TEST UNIT READY commands, DEPTH at a time. */
 static void do_run(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	struct run *run = calloc(1, sizeof(*run));
@@ -229,8 +232,8 @@ static size_t read_hex(const char *text, uint8_t *bytes)
 }
 
 /*
- * execute PORT NAME LUN CDB-HEX LENGTH TIMEOUT [DATA-HEX]: NAME comes back; LENGTH below 0 is data
- * out, which is a5h where it is not told
+ * execute PORT NAME LUN CDB-HEX LENGTH TIMEOUT [DATA-HEX]: send one command. NAME identifies it in
+ * the result line. A negative LENGTH selects data-out; bytes not given in DATA-HEX are A5h.
  */
 static void do_execute(struct drive *drive, const struct disk_port *port, const char *rest)
 {
@@ -253,7 +256,7 @@ static void do_execute(struct drive *drive, const struct disk_port *port, const 
 	disks_execute(drive->disks, port, &one->command);
 }
 
-/* reset PORT NAME LUN TIMEOUT */
+/* reset PORT NAME LUN TIMEOUT: send LOGICAL UNIT RESET. */
 static void do_reset(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	unsigned int timeout_ms;
@@ -270,7 +273,7 @@ static void do_reset(struct drive *drive, const struct disk_port *port, const ch
 	disks_execute(drive->disks, port, &one->command);
 }
 
-/* ---- what else can be asked ---- */
+/* ---- other driver commands ---- */
 
 static void do_find(struct drive *drive, const struct disk_port *port, const char *rest)
 {
@@ -311,7 +314,10 @@ static void do_forget(struct drive *drive, const struct disk_port *port, const c
 	disks_forget(drive->disks, port, lun_of(strtoull(rest, NULL, 10)));
 }
 
-/* forget-and-ask PORT NAME LUN: in one turn of the loop */
+/*
+ * forget-and-ask PORT NAME LUN: call disks_forget() and then send INQUIRY, in the same event loop
+ * iteration.
+ */
 static void do_forget_and_ask(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	char name[32], text[96];
@@ -324,7 +330,10 @@ static void do_forget_and_ask(struct drive *drive, const struct disk_port *port,
 	do_execute(drive, port, text);
 }
 
-/* ask-and-forget PORT NAME LUN: likewise */
+/*
+ * ask-and-forget PORT NAME LUN: send INQUIRY and then call disks_forget(), in the same event loop
+ * iteration.
+ */
 static void do_ask_and_forget(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	char name[32], text[96];
@@ -342,7 +351,7 @@ static void do_revive(struct drive *drive, const struct disk_port *port, const c
 	disks_revive(drive->disks, port);
 }
 
-/* timeouts PORT COMMAND RECOVER: seconds */
+/* timeouts PORT COMMAND RECOVER: set the command and recovery timeouts, in seconds. */
 static void do_timeouts(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	unsigned int command_s, recover_s;
@@ -352,7 +361,7 @@ static void do_timeouts(struct drive *drive, const struct disk_port *port, const
 	disks_timeouts(drive->disks, port, command_s, recover_s);
 }
 
-/* depth PORT COMMANDS: of all its disks */
+/* depth PORT COMMANDS: set the queue depth of all disks of the port. */
 static void do_depth(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	disks_depth(drive->disks, port, NULL, (uint32_t)strtoul(rest, NULL, 10));

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The maps of the kernel plane, driven by lines of a script. Usage: maps-drive [PREFIX]
- * Reads commands, one a line; prints every event, one a line, with the monotonic clock's ms in
- * front; see maps.sh.
- *   publish ID NAME WWID SECTORS POLICY fail|queue|TIMEOUT_MS PATH…
- *     POLICY: with ro: in front for a read-only map
- *     PATH: MAJOR:MINOR/GROUP[x][@ADMISSION]; x: not usable; its number is its place, from 1
- *   remove ID | force ID | fail DEVICE… | forget DEVICE | uses DEVICE | hold | release | found
- *   expect WWID fail|queue|TIMEOUT_MS | look ID | device ID | stats ID | path-stats ID PATH | sync WORD
+ * Test driver for the device-mapper layer of the kernel data plane; see maps.sh.
+ *
+ * Usage: maps-drive [PREFIX]
+ *
+ * Reads one command per line from stdin, and prints one line for each event, prefixed with
+ * CLOCK_MONOTONIC in milliseconds. Commands:
+ * - publish ID NAME WWID SECTORS POLICY fail|queue|TIMEOUT_MS PATH…
+ * - remove ID | force ID | fail DEVICE… | forget DEVICE | uses DEVICE | hold | release | found
+ * - expect WWID fail|queue|TIMEOUT_MS | look ID | device ID | stats ID
+ * - path-stats ID PATH | sync WORD
+ *
+ * In "publish", the prefix "ro:" on POLICY makes the map read-only. PATH is
+ * MAJOR:MINOR/GROUP[x][@ADMISSION], where "x" marks the path as not usable. Paths are numbered from
+ * 1 in the order given.
  */
 #include <inttypes.h>
 #include <stdio.h>

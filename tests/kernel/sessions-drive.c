@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Sessions of the kernel, driven by lines of a script. Usage: sessions-drive TARGET
- * Reads commands, one a line; prints what became of them and every event, one a line, with the
- * milliseconds since boot in front.
- *	timers PATH NOP      in ms, for sessions attached from now on
- *	digests              ask for them from now on
- *	attach ID K          log in to 10.0.K.2 on a socket of our own, then hand it over
- *	login ID K           log in through the kernel's session
- *	keep ID K            log in so again by ourselves whenever it is down, quietly; K 0: no more
- *	found, adopt ID KEY, logout ID MS keep|end, drop ID, destroy ID, hold ID S,
- *	retime ID PATH NOP, stats ID, quit
+ * Test driver for the iSCSI sessions of the kernel data plane.
+ *
+ * Usage: sessions-drive TARGET
+ *
+ * Reads one command per line from stdin, and prints one line for each result and each event,
+ * prefixed with the milliseconds since boot. Commands:
+ * - timers PATH NOP: set the path timeout and NOP-Out interval (ms) for later sessions
+ * - digests: offer header and data digests in later logins
+ * - attach ID K: log in to 10.0.K.2 in user space, then pass the socket to the kernel
+ * - login ID K: log in through the existing kernel session
+ * - keep ID K: quietly repeat that login whenever the session is down (K 0: stop)
+ * - found, adopt ID KEY, logout ID MS keep|end, drop ID, destroy ID, hold ID S
+ * - retime ID PATH NOP, stats ID, quit
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -34,15 +37,15 @@
 
 struct drive;
 
-/** A login through the kernel. */
+/** A login whose PDUs pass through the kernel session. */
 struct attempt {
 	struct drive *drive;
 	uint32_t id;
-	unsigned int path; /* K; 0: this session was never used */
+	unsigned int path; /* K in the address 10.0.K.2; 0: the session was never used */
 	bool keep;
 	int fd;
-	struct iscsi_login *login; /* NULL: none runs */
-	struct plane_session_names names; /* the login shows them */
+	struct iscsi_login *login; /* NULL: no login in progress */
+	struct plane_session_names names; /* ->login points to these names */
 	sd_event_source *retry;
 };
 
@@ -130,7 +133,7 @@ static int start_login(const struct drive *drive, struct iscsi_login *login,
 		.initiator_name = names->initiator_name,
 		.target_name = names->target_name,
 		.isid = names->isid,
-		.cmd_sn = 0xfffffff0, /* wraps in use */
+		.cmd_sn = 0xfffffff0, /* so that CmdSN wraps around during the test */
 		.auth = { .methods = ISCSI_AUTH_NONE },
 		.security_stage = true,
 		.offer = iscsi_offer_default(),
@@ -145,7 +148,10 @@ static int start_login(const struct drive *drive, struct iscsi_login *login,
 	return iscsi_login_start(login, &config, now_ms(), NULL);
 }
 
-/* The first login: its own socket, and it may block. Returns the login's last action or error. */
+/*
+ * Perform the first login of a session directly on the socket. Blocks. Returns the last
+ * iscsi_login_action or a negative errno.
+ */
 static int log_in(const struct drive *drive, struct iscsi_login *login,
 		  const struct plane_session_names *names, int fd, struct fault *fault)
 {
@@ -307,7 +313,7 @@ static int on_retry(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* ---- what the sessions tell ---- */
+/* ---- session events ---- */
 
 static void on_attached(void *owner, uint32_t id, uint32_t nexus, uint32_t host)
 {

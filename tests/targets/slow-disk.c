@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * LD_PRELOAD for a target that writes to a file: a disk that takes its time over single writes. One
- * that begins with "slow MS;" reaches the file so many milliseconds late, but only the first time:
- * sent again with the same first bytes, it is as fast as any other.
+ * LD_PRELOAD library that simulates a slow disk for a file-backed target. A write whose data begins
+ * with "slow MS;" is delayed by MS milliseconds. Only the first attempt is delayed: a resent write
+ * with the same offset and the same first bytes runs at normal speed.
  */
-#undef _FILE_OFFSET_BITS /* it would make one of pwrite() and pwrite64() */
+#undef _FILE_OFFSET_BITS /* it would make pwrite() an alias of pwrite64() */
 #include <dlfcn.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -36,7 +36,10 @@ static void wait_for(unsigned int ms)
 	nanosleep(&pause, NULL);
 }
 
-/* Its memory is the target's, which goes on with it. */
+/*
+ * The data is not copied before the delay: the buffer belongs to the target, which may modify it in
+ * the meantime.
+ */
 ssize_t pwrite64(int fd, const void *data, size_t length, off64_t at)
 {
 	static ssize_t (*real)(int, const void *, size_t, off64_t);

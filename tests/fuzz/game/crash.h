@@ -4,7 +4,7 @@
 #include <stdbool.h>
 
 /**
- * From now on nothing reaches the state database: the process has ended in the midst of its work, and
- * what it still does only frees memory.
+ * crash_set - simulate a crash of the daemon. While @now is true, jobs for the state database are
+ * not run, so that the following shutdown only frees memory.
  */
 void crash_set(bool now);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The bytes that say what happens in a game. */
+/* The fuzzer input, whose bytes select the events of a simulation. */
 #pragma once
 
 #include <stddef.h>
@@ -10,7 +10,7 @@ struct input {
 	size_t left;
 };
 
-/** Zeroes when there are no more. */
+/** input_byte - return the next byte, or 0 if the input is exhausted. */
 static inline uint32_t input_byte(struct input *input)
 {
 	if (input->left == 0)

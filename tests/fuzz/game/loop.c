@@ -36,7 +36,7 @@ struct sd_event_source {
 
 struct sd_event {
 	struct list sources;
-	struct list ended; /* freed when no handler of theirs can be running */
+	struct list ended; /* removed sources; freed when no handler is running */
 };
 
 int sd_event_new(sd_event **out)
@@ -195,7 +195,7 @@ int sd_event_source_set_io_fd_own(sd_event_source *source, int owns)
 	return 0;
 }
 
-/* ---- a round ---- */
+/* ---- dispatching ---- */
 
 uint64_t loop_next_us(const sd_event *event)
 {
@@ -229,7 +229,7 @@ static void call(sd_event_source *source, uint32_t revents)
 		source->enabled = SD_EVENT_OFF;
 }
 
-/* EPOLLIN and its kin have the values of POLLIN and its kin. */
+/* The EPOLL* event flags have the same values as the POLL* flags. */
 static size_t find_due(sd_event *event, sd_event_source *due[], struct pollfd polls[])
 {
 	sd_event_source *source;
@@ -256,7 +256,7 @@ bool virtual_run_loop(sd_event *event)
 	bool called = false;
 
 	for (size_t i = 0; i < count; i++) {
-		/* Another handler may have ended it. */
+		/* An earlier handler may have disabled or removed this source. */
 		if (due[i]->enabled == SD_EVENT_OFF ||
 		    (due[i]->kind == KIND_IO && polls[i].revents == 0))
 			continue;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The part of sd-event that the daemon uses, in virtual time. */
+/* A replacement for the subset of sd-event that the daemon uses, running in virtual time. */
 #pragma once
 
 #include <stdint.h>
 
 struct sd_event;
 
-/** When the next timer fires; UINT64_MAX: none is set. */
+/** loop_next_us - return when the next timer expires, or UINT64_MAX if no timer is enabled. */
 uint64_t loop_next_us(const struct sd_event *event);

@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Whoever connects to an IPv4 address gets through to the game's target at once, or is refused. */
+/*
+ * Simulated network: every connect() to an IPv4 address either reaches the simulated target
+ * immediately or fails with ECONNREFUSED.
+ */
 #pragma once
 
 #include <stdint.h>
 
-#define NETWORK_PORT 3260 /* of the first portal */
+#define NETWORK_PORT 3260 /* TCP port of the first portal */
 
 struct target;
 
-/** @refuses: a bit for each portal. @target: NULL: the network is as it was. */
+/**
+ * network_set - redirect IPv4 connections to the simulated target.
+ * @target: NULL restores the real connect()
+ * @refuses: bit mask of the portals that refuse connections
+ */
 void network_set(struct target *target, uint32_t refuses);

@@ -8,7 +8,7 @@
 
 #include "virtual.h"
 
-#define END_MS 3600000 /* our limit: who has waited for so long waits for ever */
+#define END_MS 3600000 /* our limit: a request that takes this long counts as a hang */
 
 static struct {
 	char folder[40];
@@ -145,7 +145,10 @@ uint32_t play_act(struct play *play)
 	return 0;
 }
 
-/* False: nothing is to be done before time passes. */
+/*
+ * Run every part once without injecting errors. Returns false if the main event loop was idle, so
+ * that the clock must advance.
+ */
 static bool go_well(struct play *play)
 {
 	target_hear_all(&play->target);

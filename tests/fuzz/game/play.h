@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What games have in common: users, a target, the network between them, and time. Whose game it is adds
- * a manager. Each byte of the input is something that one of them does; in the end everything is well
- * again, and then each request has had its answer, and what was acknowledged is on the disk.
+ * The parts that all simulations share: NBD clients, a target, the network and virtual time. Each
+ * fuzzer adds a manager. The input bytes select the actions of these parts. At the end all failures
+ * are repaired; then every request must have completed, and every acknowledged write must be on the
+ * disk.
  */
 #pragma once
 
@@ -20,36 +21,65 @@ struct play {
 	struct input input;
 	sd_event *event;
 	struct target target;
-	uint32_t units; /* 1 .. TARGET_UNITS; each has a map */
+	uint32_t units; /* number of LUNs, each with a map; 1 .. TARGET_LUNS */
 	struct users users[TARGET_UNITS];
 };
 
-/** The folder for the daemon's files, the same for all games of this process; gone at its end. */
+/**
+ * simulation_directory - return the directory for the daemon's files. All simulations of this
+ * process share it, and it is removed at exit.
+ */
 const char *play_folder(void);
 
-/** Begin with @data, in a new virtual time. @maps: the names of the sockets of @units maps. */
+/**
+ * simulation_open - start a simulation with the input @data, and reset virtual time.
+ * @maps: the names of the @units maps, which determine their socket paths
+ */
 void play_open(struct play *play, const uint8_t *data, size_t size, const char *const *maps,
 	       uint32_t units);
-/** After the daemon's end. */
+/** simulation_close - free the simulation. Call it after the daemon has stopped. */
 void play_close(struct play *play);
 
-/** The next byte's act. Returns 0, or the byte when it is for the manager; its low half is 13 to 15. */
+/**
+ * simulation_step - read the next input byte and perform the action that it selects.
+ *
+ * Returns 0, or the byte if its low four bits are 13 to 15. The caller handles those actions.
+ */
 uint32_t play_act(struct play *play);
 
-/** What the target says is the truth. */
+/**
+ * simulation_verify_reads - set whether clients verify the data that they read. Turn this off for a
+ * malicious target.
+ */
 void play_believe(struct play *play, bool believe);
 
-/** One of the users of some map goes. */
+/**
+ * simulation_disconnect - disconnect the NBD client that @which selects among those of all maps.
+ */
 void play_leave(struct play *play, uint32_t which);
 
-/** The thread and the loop have their turns. @busy: the loop has not. */
+/**
+ * simulation_run_once - run the I/O thread, then one iteration of the main event loop.
+ * @busy: skip the main event loop
+ */
 void play_turn(struct play *play, bool busy);
 
-/** For @rounds turns everybody does at once what is theirs, but for the writes of lost sessions. */
+/**
+ * simulation_run_healthy - run all parts for @rounds iterations without delays or errors. Only the
+ * commands of closed connections stay pending in the target.
+ */
 void play_calmly(struct play *play, uint32_t rounds);
 
-/** So long the target hears everything, and its disk does nothing. */
+/**
+ * simulation_run_stalled - run @rounds iterations in which the target receives all PDUs but
+ * executes no SCSI command.
+ */
 void play_slowly(struct play *play, uint32_t rounds);
 
-/** Everybody does at once what is theirs, until nobody waits. @help: a manager that needs to be told. */
+/**
+ * simulation_finish - run all parts without delays or errors until no request is outstanding, then
+ * verify the disks. Aborts on a hang or on lost data.
+ * @help: if not NULL, called with @owner in each iteration, for a manager that does not reconnect
+ *   automatically
+ */
 void play_to_the_end(struct play *play, void (*help)(void *owner), void *owner);

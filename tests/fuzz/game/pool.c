@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The blocking pool without threads: a job is done in a later turn of the loop. */
+/*
+ * A replacement for the pool of blocking jobs that uses no threads. Each job runs in a later
+ * iteration of the event loop.
+ */
 #include "pathd/state/pool.h"
 
 #include <assert.h>
@@ -87,7 +90,7 @@ void pool_free(struct pool *pool, uint32_t wait_ms)
 	free(pool);
 }
 
-/* The way to a portal is no matter of this machine's network here. */
+/* Stub: simulated connections do not use the neighbour table of the host. */
 void neighbour_ask_anew(struct pool *pool, const union resolve_address *address, int interface)
 {
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What becomes of the target's commands. */
+/* Execution of the SCSI commands that the simulated target has queued. */
 #include <string.h>
 
 #include "base/array.h"
@@ -35,11 +35,11 @@ static void fail(struct target *target, const struct task *task, uint32_t how)
 		{ SCSI_BUSY, 0, 0 },
 		{ SCSI_TASK_SET_FULL, 0, 0 },
 		{ SCSI_TASK_ABORTED, 0, 0 },
-		{ SCSI_CHECK_CONDITION, 6, 0x2900 },  /* reset */
-		{ SCSI_CHECK_CONDITION, 6, 0x2a06 },  /* another access state */
+		{ SCSI_CHECK_CONDITION, 6, 0x2900 },  /* power on or reset */
+		{ SCSI_CHECK_CONDITION, 6, 0x2a06 },  /* ALUA state changed */
 		{ SCSI_CHECK_CONDITION, 2, 0x0401 },  /* becoming ready */
-		{ SCSI_CHECK_CONDITION, 11, 0x4700 }, /* parity */
-		{ SCSI_CHECK_CONDITION, 6, 0x3f0e },  /* other LUNs */
+		{ SCSI_CHECK_CONDITION, 11, 0x4700 }, /* parity error */
+		{ SCSI_CHECK_CONDITION, 6, 0x3f0e },  /* reported LUNs changed */
 		{ SCSI_RESERVATION_CONFLICT, 0, 0 },
 	};
 	const size_t index = how % ARRAY_SIZE(ends);
@@ -59,7 +59,9 @@ static void read_blocks(struct target *target, const struct task *task, uint32_t
 	target_send_data(target, task, data, half, task->bytes);
 }
 
-/* One piece of a write. True: it was the last. */
+/*
+ * Write up to @blocks more blocks of the task to the disk. Returns true if the write is complete.
+ */
 static bool write_blocks(struct target *target, struct task *task, uint32_t blocks)
 {
 	const bool same = task->cdb[0] == SCSI_WRITE_SAME_16;
@@ -73,7 +75,7 @@ static bool write_blocks(struct target *target, struct task *task, uint32_t bloc
 	return task->carried == task->blocks;
 }
 
-/* A command about the unit itself. */
+/* Respond to a command other than a read or write. */
 static void describe(struct target *target, const struct task *task)
 {
 	uint8_t data[UNIT_ANSWER_BYTES] = { 0 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the target's parts share. */
+/* Declarations shared by the source files of the simulated target. */
 #pragma once
 
 #include "pathd/iscsi-pdu.h"
@@ -9,15 +9,15 @@
 
 struct task {
 	struct list node;
-	struct target_link *link; /* NULL: it is gone, and nobody hears the answer */
+	struct target_link *link; /* NULL: the connection is closed, so no response is sent */
 	uint32_t itt;
 	uint32_t unit;
 	bool ordered;
 	uint8_t cdb[SCSI_CDB_SIZE];
 	uint32_t lba, blocks;
-	uint32_t carried; /* blocks that are on the disk */
+	uint32_t carried; /* blocks already written to the disk */
 	uint32_t bytes;
-	uint32_t got, asked; /* of these, for a write */
+	uint32_t got, asked; /* bytes of write data received and requested */
 	uint32_t r2t_sn;
 	uint8_t data[];
 };
@@ -29,26 +29,35 @@ static inline bool is_write(const struct task *task)
 
 void target_free_task(struct task *task);
 
-/** NULL: there is none. */
+/**
+ * target_find_link - return connection number @which modulo their count, or NULL if there is no
+ * connection.
+ */
 struct target_link *target_find_link(struct target *target, uint32_t which);
 
-/* ---- what it says: nobody may hear it ---- */
+/* ---- sending PDUs; delivery is not guaranteed ---- */
 
-/** One PDU, whose header lacks only lengths and sequence numbers. */
+/** target_send_pdu - fill in the data length and the sequence numbers of @bhs, and send the PDU. */
 void target_say(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
 		uint32_t bytes);
 
-/** A response that has no more than the number of the request. */
+/** target_send_empty_response - send a response that contains only the task tag of the request. */
 void target_answer(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
 		   uint32_t itt);
 
-/** The end of a command. @asc: additional sense code and qualifier */
+/**
+ * target_respond - complete a command with a SCSI Response.
+ * @asc: additional sense code and qualifier
+ */
 void target_respond(struct target *target, const struct task *task, uint8_t status, uint8_t key,
 		    uint16_t asc);
 
-/** A part of a read's data; the last one has the status. */
+/**
+ * target_send_data - send bytes @from to @to of a read in a Data-In PDU. The last PDU includes the
+ * status.
+ */
 void target_send_data(struct target *target, const struct task *task, const uint8_t *data,
 		      uint32_t from, uint32_t to);
 
-/** R2T for the next part of a write. */
+/** target_send_r2t - request the next burst of a write. */
 void target_ask_for_data(struct target *target, struct task *task);

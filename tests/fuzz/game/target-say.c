@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the target says. */
+/* The PDUs that the simulated target sends. */
 #include <assert.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,7 +11,7 @@
 
 #define SENSE_BYTES 18
 
-/* One field of a header is not what it ought to be. */
+/* Corrupt one byte of the header, as chosen by the input. */
 static void distort(struct target *target, uint8_t *bhs)
 {
 	const uint32_t at = input_byte(target->input) % ISCSI_BHS_BYTES;
@@ -40,7 +40,7 @@ void target_say(struct target *target, struct target_link *link, uint8_t *bhs, c
 		memcpy(pdu + ISCSI_BHS_BYTES, data, bytes);
 	if (target->hostile && input_byte(target->input) >= 0xf0)
 		distort(target, pdu);
-	/* Nobody hears it when the connection is gone, or full: that is for the other side to notice. */
+	/* Drop the PDU if the socket is closed or full. The initiator has to detect that. */
 	if (send(link->fd, pdu, ISCSI_BHS_BYTES + bytes + pad4(bytes), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		return;
 }

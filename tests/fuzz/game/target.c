@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who is connected to the target, and what it hears. */
+/* Connections of the simulated target, and the handling of the PDUs that it receives. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 
 #include "target-internal.h"
 
-#define ANSWER_BYTES 1024 /* our limit: of a login's text */
+#define ANSWER_BYTES 1024 /* our limit for the text of a Login Response */
 
 void target_open(struct target *target, struct input *input)
 {
@@ -28,7 +28,10 @@ void target_free_task(struct task *task)
 	free(task);
 }
 
-/* What was taken whole is on its way to the disk, and the rest never comes. */
+/*
+ * Close a connection. Its fully received commands stay queued and may still reach the disk. Writes
+ * with missing data are discarded.
+ */
 static void end_link(struct target *target, struct target_link *link)
 {
 	struct task *task, *after;
@@ -122,7 +125,7 @@ void target_cut(struct target *target, uint32_t which, bool arrives)
 		end_link(target, link);
 }
 
-/* It asks for blocks that there are, and for as many bytes as these have. */
+/* Check that the command is within the LUN and that its transfer length matches its block count. */
 static bool fits(const struct task *task)
 {
 	const uint32_t blocks = task->cdb[0] == SCSI_WRITE_SAME_16 ? 1 : task->blocks;
@@ -158,7 +161,7 @@ static void on_command(struct target *target, struct target_link *link, const ui
 		task->blocks = get_be32(bhs + 42);
 	}
 	if (task->blocks > 0 && !fits(task)) {
-		assert(target->hostile); /* it has told of another size */
+		assert(target->hostile); /* a corrupted response reported a wrong size */
 		free(task);
 		return;
 	}
@@ -168,7 +171,7 @@ static void on_command(struct target *target, struct target_link *link, const ui
 	if (!writes)
 		return;
 	memcpy(task->data, data, bytes);
-	if (!final) /* the rest of the first burst comes unasked */
+	if (!final) /* the rest of the first burst follows as unsolicited data */
 		task->asked = MIN_OF(expected, (uint32_t)TARGET_FIRST_BURST_BYTES);
 	else if (task->asked < expected)
 		target_ask_for_data(target, task);
@@ -190,7 +193,7 @@ static void on_data(struct target *target, struct target_link *link, const uint8
 	struct task *task = find_task(target, link, get_be32(bhs + 16));
 	const uint32_t at = get_be32(bhs + 40);
 
-	/* It was aborted meanwhile, or a lie has mixed two of them up. */
+	/* The task was aborted, or a corrupted PDU made the initiator confuse two tasks. */
 	if (!task || (target->hostile && at + bytes > task->bytes))
 		return;
 	assert(at + bytes <= task->asked || target->hostile);
@@ -220,7 +223,7 @@ static void on_management(struct target *target, struct target_link *link, const
 	target_answer(target, link, ISCSI_OPCODE_TASK_RESPONSE, get_be32(bhs + 16));
 }
 
-/* What is asked for is granted; of sizes each side may say its own. */
+/* Accept every login and stage transition, and respond with the target's fixed parameters. */
 static void on_login(struct target *target, struct target_link *link, const uint8_t *request,
 		     const uint8_t *data, uint32_t bytes)
 {
@@ -244,7 +247,7 @@ static void on_login(struct target *target, struct target_link *link, const uint
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (memmem(data, bytes, keys[i].offer, strlen(keys[i].offer)))
 			length += 1 + (size_t)sprintf(text + length, "%s", keys[i].answer);
-	if ((bhs[1] & 0x83) == 0x83) /* on to full-feature phase */
+	if ((bhs[1] & 0x83) == 0x83) /* transition to full feature phase */
 		log_in(target, link, get_be64(request + 6) & 0xffffffffffff);
 	target_say(target, link, bhs, text, (uint32_t)length);
 	link->stat_sn++;
@@ -277,7 +280,7 @@ static void on_pdu(struct target *target, struct target_link *link, const uint8_
 		assert(opcode == ISCSI_OPCODE_NOP_OUT || target->hostile);
 }
 
-/* Whole PDUs, then what is left of one goes to the front. */
+/* Process all complete PDUs, then move the remaining bytes to the start of the buffer. */
 static void parse(struct target *target, struct target_link *link)
 {
 	size_t at = 0;
@@ -317,7 +320,7 @@ void target_hear(struct target *target, uint32_t which, size_t bytes)
 	}
 }
 
-/* From the last one: whoever logs in may end links. */
+/* Iterate backwards, because a login may close other connections. */
 void target_hear_all(struct target *target)
 {
 	for (uint32_t i = count_links(target); i > 0; i--)

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A target and its units. It takes commands, and the game says when each is carried out, in how many
- * pieces, and how it ends. What it has taken may come to the disk after its session is gone: only an
- * ordered command tells that all older ones are over. An honest target keeps to the standards; a hostile
- * one says what the input wants.
+ * A simulated iSCSI target and its LUNs. The target queues commands, and the fuzzer input decides
+ * when each is executed, in how many steps, and with which status. A queued write may reach the
+ * disk after its session has closed; only the completion of an ORDERED command confirms that all
+ * older commands have finished.
+ *
+ * By default the target follows the standards. With ->hostile set, the input can also corrupt its
+ * PDUs and inject unsolicited ones.
  */
 #pragma once
 
@@ -15,10 +18,10 @@
 
 #include "input.h"
 
-#define TARGET_UNITS 2 /* LUN 0 and on; who asks finds the first one only */
+#define TARGET_UNITS 2 /* numbered from 0; REPORT LUNS lists only LUN 0 */
 #define TARGET_BLOCKS 32
 #define TARGET_BLOCK_BYTES 512
-#define TARGET_WINDOW 24 /* commands */
+#define TARGET_WINDOW 24 /* size of the command window */
 #define TARGET_SEGMENT_BYTES 2048
 #define TARGET_FIRST_BURST_BYTES 3072
 #define TARGET_MAX_BURST_BYTES 4096
@@ -29,7 +32,7 @@
 struct target_link {
 	struct list node;
 	bool logged_in;
-	uint64_t nexus; /* valid if logged_in: a later one with the same number takes its place */
+	uint64_t nexus; /* valid if logged_in; a new login with this number replaces it */
 	int fd;
 	uint32_t stat_sn;
 	uint32_t exp_cmd_sn;
@@ -41,39 +44,49 @@ struct target_link {
 struct target {
 	struct input *input;
 	bool hostile;
-	bool passes_ordered; /* newer commands do not wait for an ordered one */
-	bool lingers;        /* what lost sessions have left waits for the disk */
-	bool shut;           /* the command window opens no further */
+	bool passes_ordered; /* newer commands may overtake an ORDERED command */
+	bool lingers;        /* do not execute the commands of closed connections yet */
+	bool shut;           /* do not advance MaxCmdSN */
 	struct list links;
-	struct list tasks; /* in the order in which they came */
-	uint32_t late;     /* writes carried out after their session had gone */
+	struct list tasks; /* in order of arrival */
+	uint32_t late;     /* writes executed after their connection closed */
 	uint8_t disks[TARGET_UNITS][TARGET_BLOCKS * TARGET_BLOCK_BYTES];
 };
 
 void target_open(struct target *target, struct input *input);
 void target_close(struct target *target);
 
-/** A session begins, after its login; takes @fd. What is there of the same nexus takes nothing more. */
+/**
+ * target_attach - add a connection that is already logged in, and take ownership of @fd. An older
+ * connection of the same @nexus is closed.
+ */
 void target_attach(struct target *target, uint64_t nexus, int fd);
 
-/** A connection on which somebody may log in; takes @fd. */
+/** target_accept - add a connection that has yet to log in, and take ownership of @fd. */
 void target_accept(struct target *target, int fd);
 
-/** Take up to @bytes of what has arrived on the link @which, counted modulo how many there are. */
+/**
+ * target_receive - receive and process up to @bytes on connection number @which, modulo the number
+ * of connections.
+ */
 void target_hear(struct target *target, uint32_t which, size_t bytes);
 void target_hear_all(struct target *target);
 
-/** The connection breaks; what is on its way to the target arrives, or not. */
+/**
+ * target_disconnect - break connection number @which.
+ * @arrives: the target still receives the data that is in flight to it
+ */
 void target_cut(struct target *target, uint32_t which, bool arrives);
 
 /**
- * Go on with @count commands, from the one @which on.
- * @how: 0: each ends well and at once; else some are carried out in part, or end in an error
+ * target_execute - execute up to @count queued commands, skipping the first @which.
+ * @how: 0 completes each command immediately with GOOD status; other values may execute a write
+ *   only in part or fail the command
  */
 void target_work(struct target *target, uint32_t which, uint32_t count, uint32_t how);
 
-/** Let commands in again, and say so. */
+/** target_open_window - reopen the command window and announce it with a NOP-In on each session. */
 void target_open_window(struct target *target);
 
-/** A hostile one says something that nobody has asked for. */
+/** target_send_junk - send an unsolicited PDU with fields from the input, as a malicious target. */
 void target_babble(struct target *target, uint32_t which);

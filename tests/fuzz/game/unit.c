@@ -36,7 +36,7 @@ static uint32_t vital_page(uint8_t page, uint8_t *data, struct unit_refusal *ref
 		data[3] = 8;
 		memcpy(data + 4, "SERIAL01", 8);
 		return 12;
-	case 0x83: /* one designator: binary, NAA of the unit */
+	case 0x83: /* one binary NAA designator for the logical unit */
 		data[3] = 20;
 		data[4] = 1;
 		data[5] = 3;

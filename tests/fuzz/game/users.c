@@ -13,7 +13,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 
-#define GREETING_BYTES 28 /* of a server that is asked for an export by its name, without padding */
+#define GREETING_BYTES 28 /* greeting plus NBD_OPT_EXPORT_NAME reply, without padding */
 #define REQUEST_BYTES 28
 #define REPLY_BYTES 16
 #define REQUEST_MAGIC 0x25609513
@@ -89,7 +89,7 @@ static struct user_request *find_request(struct user *user, bool open, uint64_t 
 	return NULL;
 }
 
-/* A block's content: its number and its version, again and again. */
+/* Fill a block with repetitions of its number and its version. */
 static void fill(uint8_t *data, uint32_t block, uint32_t version)
 {
 	for (size_t at = 0; at < TARGET_BLOCK_BYTES; at += 8) {
@@ -106,7 +106,9 @@ static bool may_write(const struct users *users, uint32_t lba, uint32_t blocks)
 	return true;
 }
 
-/* Returns how many bytes the request has after its header. */
+/*
+ * Assign new versions to the blocks of a write and generate its data. Returns the payload length.
+ */
 static size_t fill_write(struct users *users, struct user_request *request, uint8_t *data)
 {
 	for (uint32_t i = 0; i < request->blocks; i++) {
@@ -177,9 +179,9 @@ void user_act(struct users *users, uint32_t which, struct input *input)
 		ask(users, user, input);
 }
 
-/* ---- answers ---- */
+/* ---- replies ---- */
 
-/* Zeroes have no version of their own: the last ones that were written count. */
+/* A block of zeroes contains no version, so assume that of the latest write of zeroes. */
 static uint32_t version_of(const struct user_block *block, const uint8_t *data)
 {
 	static const uint8_t zeroes[TARGET_BLOCK_BYTES];
@@ -219,7 +221,7 @@ static void on_good(struct users *users, const struct user_request *request, con
 	users->reads += request->type == TYPE_READ;
 }
 
-/* Returns how many bytes it took; 0: it is not whole yet. */
+/* Process one reply. Returns its length, or 0 if it is still incomplete. */
 static size_t take_reply(struct users *users, struct user *user, const uint8_t *reply, size_t bytes)
 {
 	const uint32_t error = get_be32(reply + 4);
@@ -227,7 +229,7 @@ static size_t take_reply(struct users *users, struct user *user, const uint8_t *
 	size_t all = REPLY_BYTES;
 
 	assert(get_be32(reply) == REPLY_MAGIC);
-	assert(request); /* else answered twice, or never asked */
+	assert(request); /* otherwise the reply is a duplicate or unsolicited */
 	if (request->type == TYPE_READ && error == 0)
 		all += (size_t)request->blocks * TARGET_BLOCK_BYTES;
 	if (bytes < all)

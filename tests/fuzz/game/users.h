@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Users of a map, over NBD, and what they may rely on. Each write has a version, which grows for each block:
- * - a read brings the last acknowledged version, or a later one that is on its way; nothing older than
- *   any read has seen before;
- * - each request is answered once.
+ * Simulated NBD clients of one map, which verify data integrity. Each write increments the version
+ * number of its blocks. Invariants:
+ * - A read returns the last acknowledged version or a later one that has been submitted. It never
+ *   returns an older version than an earlier read did.
+ * - Each request gets exactly one reply.
  */
 #pragma once
 
@@ -22,28 +23,28 @@ struct user_request {
 	uint16_t type;
 	uint64_t cookie;
 	uint32_t lba, blocks;
-	uint32_t versions[TARGET_BLOCKS]; /* a write's; of a read, the oldest it may bring */
+	uint32_t versions[TARGET_BLOCKS]; /* write: new versions; read: oldest acceptable */
 };
 
 struct user {
 	int fd;         /* -1: not connected */
-	bool connected; /* and through the handshake */
+	bool connected; /* the handshake is complete */
 	uint8_t in[16 + TARGET_BLOCKS * TARGET_BLOCK_BYTES];
 	size_t in_bytes;
 	struct user_request requests[USER_REQUESTS];
 };
 
-/** What is known of a block. */
+/** Expected state of one block. */
 struct user_block {
-	uint32_t issued; /* the last version that somebody wrote */
-	uint32_t oldest; /* the last one that was acknowledged, or read */
-	uint32_t zeroed; /* the last one that is all zeroes */
-	bool written;    /* a user waits for the answer to a write: no other writes there */
+	uint32_t issued; /* version of the latest submitted write */
+	uint32_t oldest; /* latest version that was acknowledged or read */
+	uint32_t zeroed; /* latest version that consists of zeroes */
+	bool written;    /* a write is outstanding, so no other write may start */
 };
 
 struct users {
 	char socket[100];
-	bool believe; /* the target is honest: its data count */
+	bool believe; /* verify read data; false for a malicious target */
 	uint64_t cookie;
 	struct user all[USERS];
 	struct user_block blocks[TARGET_BLOCKS];
@@ -53,16 +54,22 @@ struct users {
 void users_open(struct users *users, const char *socket);
 void users_close(struct users *users);
 
-/** One step towards a connection, or a request of the input. */
+/**
+ * user_step - connect client @which if it is disconnected, or send a request chosen by @input if
+ * its handshake is complete.
+ */
 void user_act(struct users *users, uint32_t which, struct input *input);
 
-/** Take the answers that are there; aborts when one of them is wrong. */
+/** users_receive - process all available replies. Aborts if a reply violates an invariant. */
 void users_hear(struct users *users);
 
 void user_leave(struct users *users, uint32_t which);
 
-/** Requests that were not answered yet. */
+/** users_outstanding - return the number of requests that have no reply yet. */
 uint32_t users_wait(const struct users *users);
 
-/** Nothing is on its way any more: the disk has what was promised. */
+/**
+ * users_check_disk - abort if a block of @disk is older than its last acknowledged or read version.
+ * Call it when no I/O is in flight.
+ */
 void users_check_disk(const struct users *users, const uint8_t *disk);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The clock, and a thread that runs in ours. */
+/* The virtual clock, and a simulated I/O thread that runs in the calling thread. */
 #include "virtual.h"
 
 #include <assert.h>
@@ -16,17 +16,17 @@
 
 #include "loop.h"
 
-#define BEGIN_NS 1000000000000 /* any, but not 0 */
+#define BEGIN_NS 1000000000000 /* any value except 0 */
 #define NS_PER_MS 1000000
-#define WAITS_MAX 10000 /* our limit: a thread that asks for events so often in one moment spins */
+#define WAITS_MAX 10000 /* our limit: more epoll_wait() calls in one run mean a busy loop */
 
 static struct {
 	bool on;
 	uint64_t now_ns;
-	uint64_t wake_ns; /* the thread's own time limit */
+	uint64_t wake_ns; /* when the wait of the I/O thread times out */
 	uint64_t random;
 	unsigned int waits;
-	void *(*run)(void *argument); /* NULL: there is no thread */
+	void *(*run)(void *argument); /* thread function; NULL: no thread exists */
 	void *argument;
 	jmp_buf out_of_wait;
 } world;
@@ -67,7 +67,10 @@ void virtual_pass_to_timer(struct sd_event *event, uint64_t most_ms)
 	world.now_ns = MAX_OF(world.now_ns, next_ns);
 }
 
-/* What waits has nothing on its stack that must be kept: it is left there, and begins anew. */
+/*
+ * When the thread would block, longjmp() returns here, and the next call restarts the thread
+ * function. This works because the thread has no state on its stack while it waits.
+ */
 void virtual_run_thread(void)
 {
 	if (!world.run)
@@ -79,7 +82,7 @@ void virtual_run_thread(void)
 	world.run = NULL;
 }
 
-/* ---- what the linker leads here ---- */
+/* ---- functions that the linker substitutes (--wrap) ---- */
 
 int __real_clock_gettime(clockid_t clock, struct timespec *at);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *at);
@@ -124,7 +127,7 @@ int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struc
 				  (uint64_t)timeout->tv_nsec);
 }
 
-/* Without an alarm each wait has its own time limit. */
+/* Fail, so that the I/O thread passes a timeout to each wait instead of using a timerfd. */
 int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itimerspec *before);
 int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struct itimerspec *before)
 {
@@ -132,7 +135,7 @@ int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *at, struc
 	return -1;
 }
 
-/* Nothing is left to chance. */
+/* Return a deterministic sequence, so that simulations are reproducible. */
 ssize_t __real_getrandom(void *bytes, size_t length, unsigned int flags);
 ssize_t __wrap_getrandom(void *bytes, size_t length, unsigned int flags);
 ssize_t __wrap_getrandom(void *bytes, size_t length, unsigned int flags)
@@ -169,11 +172,11 @@ int __wrap_pthread_join(pthread_t thread, void **result)
 	if (!world.on)
 		return __real_pthread_join(thread, result);
 	virtual_run_thread();
-	assert(!world.run); /* it was told to end */
+	assert(!world.run); /* the thread must have been asked to stop */
 	return 0;
 }
 
-/* ---- liburcu: one thread reads and writes, so what is retired can go at once ---- */
+/* ---- liburcu stubs: with a single thread, callbacks can run immediately ---- */
 
 void urcu_memb_register_thread(void)
 {

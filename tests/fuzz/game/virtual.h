@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The daemon in virtual time and in one thread: a game goes the same way each time it is played, and
- * an hour of it takes no time. The clock moves when it is told to. The I/O thread runs when it has its
- * turn, until it would wait. sd-event is a small loop of our own, for the real one sleeps in real time and
- * chooses its moments by the machine's boot id.
+ * Runs the daemon in virtual time and in a single thread, so that a simulation is deterministic and
+ * never sleeps. The clock advances only on request. The I/O thread runs only when it is called,
+ * until it would block. sd-event is replaced by a small event loop, because the real one sleeps in
+ * real time and derives its wake-up times from the boot ID.
  *
- * The linker leads the calls here (--wrap, see meson.build): what is played is the archive that users get.
+ * The linker redirects the calls here (--wrap, see meson.build), so the simulation runs the same
+ * library code that is shipped.
  */
 #pragma once
 
@@ -14,18 +15,21 @@
 
 struct sd_event;
 
-/** A new world. Until virtual_end() the clock and new threads are this one's. */
+/**
+ * virtual_begin - reset the simulated state. Until virtual_end(), CLOCK_MONOTONIC and new threads
+ * are simulated.
+ */
 void virtual_begin(void);
 void virtual_end(void);
 
 uint64_t virtual_now_ms(void);
 void virtual_pass_us(uint64_t us);
 
-/** To the next moment for which somebody has set a timer, but no further than @most_ms. */
+/** virtual_advance_to_timer - advance the clock to the next timer, but by at most @most_ms. */
 void virtual_pass_to_timer(struct sd_event *event, uint64_t most_ms);
 
-/** The I/O thread does all it can do now. */
+/** virtual_run_thread - run the I/O thread until it would block. */
 void virtual_run_thread(void);
 
-/** The loop calls each handler that is due now once. False: there was none. */
+/** virtual_run_loop - call each event handler that is due, once. Returns false if none was due. */
 bool virtual_run_loop(struct sd_event *event);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What each PDU asks for, and the answers that need no data from the initiator. */
+/* Dispatches received PDUs, and handles the requests that need no data from the initiator. */
 #include <stdlib.h>
 
 #include "target.h"
@@ -8,7 +8,10 @@
 #define RESIDUAL_UNDERFLOW 0x02
 #define RESIDUAL_OVERFLOW 0x04
 
-/* StatSN, residual: how @moved bytes compare with what the initiator expected. */
+/*
+ * If @moved differs from @expected, set the residual count in @bhs. Returns the underflow or
+ * overflow flag, or 0.
+ */
 static uint8_t residual(uint8_t *bhs, uint32_t moved, uint32_t expected)
 {
 	if (moved == expected)
@@ -17,7 +20,7 @@ static uint8_t residual(uint8_t *bhs, uint32_t moved, uint32_t expected)
 	return moved < expected ? RESIDUAL_UNDERFLOW : RESIDUAL_OVERFLOW;
 }
 
-/** send_status - a SCSI Response, with sense when there is some. */
+/** send_status - queue a SCSI Response, with sense data if the status is CHECK CONDITION. */
 void send_status(struct target *target, struct connection *connection, const uint8_t *request,
 		 const struct scsi_answer *result, uint32_t moved, uint32_t exp_data_sn)
 {
@@ -35,7 +38,7 @@ void send_status(struct target *target, struct connection *connection, const uin
 	output_data(target, connection, bhs, NULL, 0, true);
 }
 
-/* Where a read's bytes come from; valid until the connection is flushed, or for ever. */
+/* Return the data for a read. It is valid at least until the connection's output is flushed. */
 static const uint8_t *source(struct target *target, const struct unit *unit, uint64_t offset,
 			     uint32_t bytes, bool *stable)
 {
@@ -52,7 +55,7 @@ static const uint8_t *source(struct target *target, const struct unit *unit, uin
 	return made;
 }
 
-/* Data-In PDUs for @moved bytes; the last one carries the status. */
+/* Queue Data-In PDUs for @moved bytes. The last PDU includes the status. */
 static void send_data_in(struct target *target, struct connection *connection,
 			 const uint8_t *request, const struct unit *unit, uint64_t offset,
 			 const uint8_t *ready, uint32_t moved, uint32_t transfer)
@@ -96,7 +99,7 @@ static void send_data_in(struct target *target, struct connection *connection,
 	}
 }
 
-/* One at a time, the older one first: 29h/00h. */
+/* Clear one pending unit attention of the LUN. 29h/00h is the older one, so it is cleared first. */
 static void clear_attention(struct connection *connection, uint64_t lun)
 {
 	const uint64_t bit = lun >> 48 < 64 ? 1ull << (lun >> 48) : 0;
@@ -158,7 +161,7 @@ static void on_nop(struct target *target, struct connection *connection, const u
 	connection->text.in_bytes = 0;
 }
 
-/* Nothing but a write is ever outstanding here, so a task is a write or not there. */
+/* Only writes can be outstanding in this target, so task management has nothing else to abort. */
 static void on_task_request(struct target *target, struct connection *connection,
 			    const uint8_t *request)
 {
@@ -171,7 +174,7 @@ static void on_task_request(struct target *target, struct connection *connection
 		write_drop(connection, true, 0);
 	bhs[2] = function >= 1 && function <= 7 ? 0 : 5;
 	output_data(target, connection, bhs, NULL, 0, true);
-	if (function == 7) /* TARGET COLD RESET ends the sessions */
+	if (function == 7) /* TARGET COLD RESET also closes the connection */
 		connection->leaving = true;
 }
 
@@ -184,7 +187,7 @@ static void on_logout(struct target *target, struct connection *connection,
 	connection->leaving = true;
 }
 
-/* Text and ping data is gathered, over several PDUs if need be. */
+/* Append the data of a login, text or NOP-Out PDU to ->text.in. Text may span several PDUs. */
 static void gather_text(struct target *target, struct connection *connection)
 {
 	struct arrival *arrival = &connection->arrival;
@@ -221,7 +224,7 @@ static bool in_sequence(struct target *target, struct connection *connection, co
 	return true;
 }
 
-/** pdu_begin - the header is there: check it and say where its data goes. */
+/** pdu_begin - validate a received header and choose the destination of its data segment. */
 void pdu_begin(struct target *target, struct connection *connection)
 {
 	const uint8_t *bhs = connection->arrival.header;
@@ -244,7 +247,7 @@ void pdu_begin(struct target *target, struct connection *connection)
 		gather_text(target, connection);
 }
 
-/** pdu_end - the data is there too. */
+/** pdu_end - process a PDU that has been received completely. */
 void pdu_end(struct target *target, struct connection *connection)
 {
 	const uint8_t *bhs = connection->arrival.header;

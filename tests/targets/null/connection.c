@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Bytes in: a PDU's header is gathered, its data segment streams to where it belongs. */
+/*
+ * Connection handling and the receive path. The header of a PDU is buffered, and its data segment
+ * is copied to its destination as it arrives.
+ */
 #include <errno.h>
 #include <isa-l/crc.h>
 #include <netinet/tcp.h>
@@ -11,9 +14,13 @@
 
 #include "target.h"
 
-#define DISCARD_FROM (64u << 10) /* the kernel drops bigger rests of swallowed writes for us */
+/* from this size on, unneeded write data is dropped with MSG_TRUNC */
+#define DISCARD_FROM (64u << 10)
 
-/** violation - the initiator broke the standard: say what, count it, drop the connection. */
+/**
+ * violation - log and count a protocol violation by the initiator, and mark the connection for
+ * closing.
+ */
 void violation(struct target *target, struct connection *connection, const char *format, ...)
 {
 	va_list arguments;
@@ -57,7 +64,10 @@ void connection_accept(struct target *target, struct listener *listener)
 	epoll_ctl(target->epoll_fd, EPOLL_CTL_ADD, fd, &event);
 }
 
-/** connection_close - forget and free; only from the connection's own event. */
+/**
+ * connection_close - close and free a connection. Call it only from the event handler of that
+ * connection.
+ */
 void connection_close(struct target *target, struct connection *connection)
 {
 	if (connection->next)
@@ -78,7 +88,10 @@ void connection_close(struct target *target, struct connection *connection)
 	free(connection);
 }
 
-/** answer_sequence - StatSN and the command window, as every answer carries them. */
+/**
+ * set_sequence_numbers - fill in StatSN, ExpCmdSN and MaxCmdSN of a response.
+ * @takes_stat_sn: the response consumes a StatSN
+ */
 void answer_sequence(struct target *target, struct connection *connection, uint8_t *bhs,
 		     bool takes_stat_sn)
 {
@@ -88,7 +101,10 @@ void answer_sequence(struct target *target, struct connection *connection, uint8
 	put32(bhs + AT_MAX_CMD_SN, connection->exp_cmd_sn + target->options.window - 1);
 }
 
-/** answer - a header that answers @request: opcode, final, its task tag, sequence numbers. */
+/**
+ * answer - allocate the header of a response to @request, and fill in the opcode, the F bit, the
+ * task tag and the sequence numbers.
+ */
 uint8_t *answer(struct target *target, struct connection *connection, enum opcode opcode,
 		const uint8_t *request)
 {
@@ -222,7 +238,10 @@ static void consume(struct target *target, struct connection *connection, const 
 	}
 }
 
-/* Data of a swallowed write never leaves the kernel. Returns false when nothing more is there. */
+/*
+ * Drop write data that is not stored, without copying it from the kernel. Returns false if the
+ * socket has no more data.
+ */
 static bool discard(struct connection *connection)
 {
 	struct arrival *arrival = &connection->arrival;
@@ -261,7 +280,7 @@ void connection_on_ready(struct target *target, struct connection *connection, u
 {
 	target->counters.passes++;
 	if (connection->dead) {
-		; /* reinstated by another connection */
+		; /* another connection has reinstated the session */
 	} else if (connection->pending) {
 		if (events & (EPOLLERR | EPOLLHUP))
 			connection->dead = true;

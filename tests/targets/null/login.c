@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Login without authentication, every operational key, and SendTargets. */
+/* Login without authentication, negotiation of the operational keys, and SendTargets. */
 #include <arpa/inet.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@ enum login_status {
 
 static void say(struct text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Appends one NUL-terminated key=value. */
+/* Append one NUL-terminated key=value pair to the response text. */
 static void say(struct text *text, const char *format, ...)
 {
 	char line[512];
@@ -56,7 +56,9 @@ static bool digest(struct text *text, const char *key, const char *offer, enum d
 {
 	const bool crc = listed(offer, "CRC32C");
 	const bool none = listed(offer, "None");
-	/* The first of the proposer's list that the responder knows. RFC 7143, 6.2.1. */
+	/*
+	 * Select the first value in the initiator's list that the target supports. RFC 7143, 6.2.1.
+	 */
 	const bool use = crc && mode != DIGEST_NONE &&
 			 (mode == DIGEST_REQUIRE || !none || !strncmp(offer, "CRC32C", 6));
 
@@ -84,7 +86,9 @@ static bool both(struct text *text, const char *key, bool result)
 	return result;
 }
 
-/* Keys that only say something, or that the caller reads by itself. */
+/*
+ * These keys are declarations, which need no response. identify_session() reads those that matter.
+ */
 static bool needs_no_answer(const char *key)
 {
 	static const char *const declared[] = { "InitiatorName", "InitiatorAlias", "TargetName",
@@ -188,7 +192,7 @@ static enum login_status who(struct target *target, struct connection *connectio
 	memcpy(connection->isid, bhs + 8, 6);
 	connection->discovery = type && !strcmp(type, "Discovery");
 	if (get16(bhs + 14) != 0)
-		return LOGIN_NO_SUCH_SESSION; /* one connection for each session here */
+		return LOGIN_NO_SUCH_SESSION; /* a session has only one connection */
 	if (connection->discovery)
 		return LOGIN_OK;
 	if (!name)
@@ -197,7 +201,10 @@ static enum login_status who(struct target *target, struct connection *connectio
 									      : LOGIN_NOT_FOUND;
 }
 
-/* Same name, ISID, target and portal group: the old session ends. RFC 7143, 6.3.5. */
+/*
+ * Close any older session with the same initiator name, ISID, target and portal group. RFC 7143,
+ * 6.3.5.
+ */
 static void reinstate(struct target *target, struct connection *connection)
 {
 	for (struct connection *old = target->connections; old; old = old->next) {
@@ -258,7 +265,7 @@ static void declare(struct target *target, struct connection *connection, bool o
 	}
 }
 
-/** on_login - a Login Request is complete, its text in ->text.in. */
+/** on_login - process a complete Login Request, whose text is in ->text.in. */
 void on_login(struct target *target, struct connection *connection, const uint8_t *bhs)
 {
 	struct text *text = &connection->text;
@@ -269,7 +276,7 @@ void on_login(struct target *target, struct connection *connection, const uint8_
 	uint8_t *answer_bhs;
 
 	connection->exp_cmd_sn = get32(bhs + AT_CMD_SN);
-	if (flags & FLAG_CONTINUE) { /* empty answer: go on */
+	if (flags & FLAG_CONTINUE) { /* an empty response requests the rest of the text */
 		answer_bhs = login_answer(target, connection, bhs, LOGIN_OK);
 		answer_bhs[AT_FLAGS] = (uint8_t)(current << 2);
 		return output_data(target, connection, answer_bhs, NULL, 0, true);
@@ -321,7 +328,7 @@ static void list_targets(struct target *target, struct connection *connection, c
 	}
 }
 
-/** on_text - a Text Request: SendTargets, or the next piece of a long answer. */
+/** on_text - process a Text Request: start a SendTargets response, or send its next part. */
 void on_text(struct target *target, struct connection *connection, const uint8_t *bhs)
 {
 	struct text *text = &connection->text;

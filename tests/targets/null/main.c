@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * null-target - an iSCSI target that costs almost nothing, for benchmarks and scenarios.
- * It checks what the initiator sends and exits with 1 when it saw a violation.
+ * null-target - an iSCSI target with very low CPU cost, for benchmarks and scenario tests. It
+ * validates the PDUs of the initiator, and exits with status 1 if it detected a protocol violation.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Answers are collected in one arena and one vector, shared by all connections
- * because a connection is answered before the next one is read.
+ * The send path. Responses are collected in one arena and one iovec array. All connections share
+ * them, because the output of one connection is flushed before the next connection is read.
  */
 #include <errno.h>
 #include <isa-l/crc.h>
@@ -14,7 +14,7 @@
 
 #include "target.h"
 
-/* Virtual, not resident: only what one pass writes is ever touched. */
+/* This only reserves address space. Only the pages that a pass writes become resident. */
 #define ARENA_BYTES (1ull << 30)
 #define IOV_MAX_ALL (1u << 20)
 
@@ -27,7 +27,9 @@ int output_init(struct output *output)
 	return output->arena == MAP_FAILED || output->iov == MAP_FAILED ? -ENOMEM : 0;
 }
 
-/** output_scratch - @bytes of the arena, valid until the connection is flushed. */
+/**
+ * output_scratch - allocate @bytes from the arena. They are valid until the connection is flushed.
+ */
 void *output_scratch(struct target *target, size_t bytes)
 {
 	struct output *output = &target->output;
@@ -56,7 +58,9 @@ static void append(struct output *output, const void *data, size_t bytes)
 	output->iov[output->count++] = (struct iovec){ (void *)data, bytes };
 }
 
-/** output_header - a zeroed basic header; fill it, then hand it to output_data(). */
+/**
+ * output_header - allocate a zeroed basic header segment. Fill it in and pass it to output_data().
+ */
 uint8_t *output_header(struct target *target)
 {
 	uint8_t *bhs = output_scratch(target, BHS_BYTES + 4);
@@ -66,8 +70,8 @@ uint8_t *output_header(struct target *target)
 }
 
 /**
- * output_data - queue a PDU: header, data, padding, and the digests agreed.
- * @stable: @data outlives the connection's pending output; else it is copied
+ * output_data - queue a PDU with its header, data, padding and the negotiated digests.
+ * @stable: @data stays valid until it has been sent; if false, it is copied
  */
 void output_data(struct target *target, struct connection *connection, uint8_t *bhs,
 		 const void *data, uint32_t bytes, bool stable)
@@ -114,7 +118,10 @@ static void want_out(struct target *target, struct connection *connection, bool 
 	epoll_ctl(target->epoll_fd, EPOLL_CTL_MOD, connection->fd, &event);
 }
 
-/* Returns how many of @iov are gone; the first that is left starts at its unsent byte. */
+/*
+ * Send as much as the socket accepts. Returns the number of entries sent completely, and advances
+ * the next entry to its first unsent byte.
+ */
 static size_t send_vector(struct target *target, struct connection *connection,
 			  struct iovec *iov, size_t count)
 {
@@ -143,7 +150,10 @@ static size_t send_vector(struct target *target, struct connection *connection,
 	return at;
 }
 
-/* The arena is for the next connection: what points into it is copied out. */
+/*
+ * Save the unsent output in the connection. Data in the arena is copied, because the next
+ * connection reuses the arena.
+ */
 static void keep_rest(struct target *target, struct connection *connection, size_t from)
 {
 	const struct output *output = &target->output;
@@ -175,7 +185,9 @@ static void keep_rest(struct target *target, struct connection *connection, size
 	want_out(target, connection, true);
 }
 
-/** output_flush - send what was queued for @connection, or what is left from before. */
+/**
+ * output_flush - send the output queued for @connection, or the remainder of an earlier short send.
+ */
 void output_flush(struct target *target, struct connection *connection)
 {
 	struct output *output = &target->output;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Persistent reservations: keys by nexus, and who may do what. Source: SPC-4, 5.12 and 6.15 f. */
+/*
+ * Persistent reservations: the registered key of each I_T nexus, and access checks. Source: SPC-4,
+ * 5.12 and 6.15 f.
+ */
 #include <stdlib.h>
 
 #include "target.h"
@@ -11,7 +14,7 @@
 enum service_out { REGISTER, RESERVE, RELEASE, CLEAR, PREEMPT, PREEMPT_AND_ABORT, REGISTER_AND_IGNORE };
 enum service_in { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
 
-/** An initiator port and a target portal group: outlives its connections. */
+/** An I_T nexus: an initiator port and a target portal group. It persists across connections. */
 struct nexus {
 	char initiator_name[224];
 	uint8_t isid[6];
@@ -26,8 +29,8 @@ struct registration {
 
 struct reservations {
 	uint32_t generation;
-	uint8_t type; /* 0: none */
-	uint32_t holder; /* index; valid unless all registrants hold it */
+	uint8_t type; /* reservation type; 0: no reservation */
+	uint32_t holder; /* index into registrations; unused for all-registrants types */
 	uint32_t count;
 	struct registration registrations[KEYS_MAX];
 };
@@ -74,14 +77,14 @@ bool reserve_admits(const struct unit *unit, const struct connection *connection
 	struct reservations *all = unit->reservations;
 	const struct registration *own;
 
-	/* Odd types but 3 let everybody read. */
+	/* The Write Exclusive types (1, 5 and 7) allow reads from any initiator. */
 	if (!all || !all->type || (!changes && all->type & 1 && all->type != 3))
 		return true;
 	own = find(all, connection);
 	return all->type >= 5 ? own != NULL : holds(all, own);
 }
 
-/* ---- changes ---- */
+/* ---- PERSISTENT RESERVE OUT ---- */
 
 static void end(struct reservations *all, uint32_t index)
 {
@@ -119,7 +122,7 @@ static uint8_t reserve(struct reservations *all, const struct registration *own,
 	return 0;
 }
 
-/* Its next command says that its key was taken away. */
+/* Set a REGISTRATIONS PREEMPTED unit attention for LUN @number on the connections of @victim. */
 static void tell_victim(struct target *target, const struct nexus *victim, uint32_t number)
 {
 	for (struct connection *other = target->connections; other; other = other->next) {
@@ -130,7 +133,10 @@ static void tell_victim(struct target *target, const struct nexus *victim, uint3
 	}
 }
 
-/* All but the nexus that asks lose @key; so does the reservation, if it was held by that. */
+/*
+ * Remove the registrations with @key (all of them if @key is 0), except that of the calling nexus.
+ * If @key identifies the reservation holder, the caller acquires the reservation.
+ */
 static void preempt(struct target *target, struct reservations *all,
 		    const struct connection *connection, uint64_t key, uint8_t type, uint32_t number)
 {
@@ -192,7 +198,7 @@ void reserve_out(struct target *target, struct connection *connection, uint64_t 
 	}
 }
 
-/* ---- questions ---- */
+/* ---- PERSISTENT RESERVE IN ---- */
 
 void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_answer *out)
 {
@@ -217,8 +223,8 @@ void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_answer 
 		out->bytes = 24;
 		break;
 	case REPORT_CAPABILITIES:
-		put32(out->data, 8 << 16 | 0x80); /* length; the types are told: */
-		put16(out->data + 4, 0xea01);     /* 7, 6, 5, 3, 1; 8 */
+		put32(out->data, 8 << 16 | 0x80); /* length 8; type mask valid (TMV) */
+		put16(out->data + 4, 0xea01);     /* supported types: 7, 6, 5, 3, 1 and 8 */
 		break;
 	default:
 		scsi_sense(out, ILLEGAL_REQUEST, 0x24, 0x00);

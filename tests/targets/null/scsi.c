@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A thin-provisioned disk: what INQUIRY and its like say. Source: SPC-4 and SBC-3. */
+/*
+ * SCSI emulation of a thin-provisioned disk: INQUIRY, MODE SENSE, READ CAPACITY and similar
+ * commands. Source: SPC-4 and SBC-3.
+ */
 #include <stdlib.h>
 
 #include "target.h"
@@ -36,7 +39,7 @@ static uint64_t capacity_blocks(const struct target *target)
 	return target->options.size_bytes / target->options.block_bytes;
 }
 
-/* Flat and peripheral addressing of the first level only. */
+/* Only single-level LUNs with flat or peripheral addressing are supported. */
 struct unit *scsi_unit(struct target *target, const struct connection *connection, uint64_t lun)
 {
 	const uint32_t number = (uint32_t)(lun >> 48 & 0x3fff);
@@ -131,7 +134,7 @@ static void fill_text(uint8_t *at, size_t bytes, const char *text)
 	memcpy(at, text, length < bytes ? length : bytes);
 }
 
-/* What tells this unit from all others of all null targets: serial and index. */
+/* Derive a unique identifier for the LUN from --serial and the index of the LUN. */
 static uint64_t identity(struct target *target, const struct unit *unit)
 {
 	uint64_t hash = 0xcbf29ce484222325ull; /* FNV-1a */
@@ -160,12 +163,12 @@ static uint32_t standard_inquiry(uint8_t *data, const struct unit *unit)
 static uint32_t page_83(struct target *target, struct connection *connection, uint8_t *data,
 			const struct unit *unit)
 {
-	data[4] = 0x01; /* binary, of the unit, NAA 6 */
+	data[4] = 0x01; /* binary NAA 6 designator of the logical unit */
 	data[5] = 0x03;
 	data[7] = 16;
 	put64(data + 8, 0x6025385000000000ull);
 	put64(data + 16, identity(target, unit));
-	data[24] = 0x51; /* binary, of the port, relative port identifier */
+	data[24] = 0x51; /* binary relative target port identifier */
 	data[25] = 0x94;
 	data[27] = 4;
 	put32(data + 28, (uint32_t)(connection->listener - target->listeners) + 1);
@@ -205,7 +208,7 @@ static uint32_t vital_page(struct target *target, struct connection *connection,
 		bytes = 64;
 		break;
 	case 0xb1:
-		put16(data + 4, 1); /* does not rotate */
+		put16(data + 4, 1); /* non-rotating medium */
 		bytes = 64;
 		break;
 	case 0xb2:

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The null target: one thread, one epoll. For every ready connection it reads all,
- * answers all and sends with one writev, so that the initiator is the bottleneck.
+ * The null target: a minimal iSCSI target with one thread and one epoll instance. For each ready
+ * connection it reads the available requests, processes them, and sends all responses with one
+ * vectored write, so that the initiator is the bottleneck in benchmarks.
  */
 #pragma once
 
@@ -14,41 +15,42 @@
 #include "wire.h"
 
 #define LISTENERS_MAX 64
-#define STAGING_BYTES (512u << 10) /* one read(2) */
+#define STAGING_BYTES (512u << 10) /* receive buffer for one recv() */
 #define HEADER_MAX (BHS_BYTES + 255 * 4 + 4)
-#define TEXT_MAX (64u << 10) /* a login or text request with all its continuations */
-#define DATA_IN_MAX (1u << 20) /* bytes in one Data-In, if the initiator takes so many */
-#define WRITES_MAX 4096      /* writes with data outstanding, for each connection */
+#define TEXT_MAX (64u << 10) /* limit for a login or text request, including continuations */
+#define DATA_IN_MAX (1u << 20) /* limit for one Data-In PDU; the initiator may set a lower one */
+#define WRITES_MAX 4096      /* incomplete writes per connection */
 
 enum pattern { PATTERN_CONSTANT, PATTERN_OFFSET };
 
-/** Refuse, do as the initiator prefers, or speak no other. */
+/** Digest negotiation: never use CRC32C, follow the initiator's preference, or require CRC32C. */
 enum digest_mode { DIGEST_NONE, DIGEST_ACCEPT, DIGEST_REQUIRE };
 
-/** From the command line; fixed after start. */
+/** Command-line options. They do not change after startup. */
 struct options {
 	const char *listen[LISTENERS_MAX]; /* ADDRESS:PORT, port 0 = any */
 	size_t listen_count;
 	const char *target_name;
-	uint32_t targets;     /* more than one: NAME:0 .. NAME:N-1 */
-	uint32_t luns;        /* of each target; the same logical units in all targets */
-	bool distinct;        /* each target has its own logical units */
+	uint32_t targets;     /* if more than one, they are named NAME:0 .. NAME:N-1 */
+	uint32_t luns;        /* LUNs per target; all targets share them unless ->distinct */
+	bool distinct;        /* each target has separate logical units */
 	uint64_t size_bytes;
 	uint32_t block_bytes; /* 512 or 4096 */
 	const char *serial;
-	bool memory; /* keep written data */
+	bool memory; /* store written data in memory */
 	bool read_only;
 	bool has_mute;
-	uint64_t mute_block; /* I/O that begins there is never answered */
+	uint64_t mute_block; /* I/O that starts at this block never completes */
 	bool unit_attention; /* 29h/00h on the first command of each nexus to LUN 0..63 */
 	bool tpgt_per_portal;
 	bool die_with_parent;
-	bool lenient; /* libiscsi 1.19 takes an R2T's StatSN as one that it may acknowledge */
+	/* skip the ExpStatSN check: libiscsi 1.19 acknowledges the StatSN of an R2T */
+	bool lenient;
 	enum pattern pattern;
 	enum digest_mode header_digest, data_digest;
 	bool immediate_data, initial_r2t;
 	uint32_t max_recv, first_burst, max_burst, max_r2t, window;
-	uint32_t first_stat_sn; /* any is legal; libiscsi 1.19 fails with those above 2^31 */
+	uint32_t first_stat_sn; /* any value is valid, but libiscsi 1.19 fails above 2^31 */
 };
 
 struct listener {
@@ -57,15 +59,15 @@ struct listener {
 	uint16_t tpgt;
 };
 
-/** What one logical unit stores, when it stores. */
+/** Data and reservations of one logical unit. */
 struct unit {
-	uint8_t *data; /* size_bytes, or NULL: the null device */
-	struct reservations *reservations; /* NULL: there was never a key */
+	uint8_t *data; /* size_bytes long; NULL: writes are discarded */
+	struct reservations *reservations; /* NULL until the first PERSISTENT RESERVE OUT */
 };
 
-/** Bytes on their way out; see output.c. */
+/** Responses that are queued for sending; see output.c. */
 struct output {
-	uint8_t *arena; /* headers and small data; never moves */
+	uint8_t *arena; /* headers and small data; never reallocated */
 	size_t used;
 	struct iovec *iov;
 	size_t count;
@@ -79,7 +81,7 @@ struct target {
 	struct options options;
 	struct listener listeners[LISTENERS_MAX];
 	size_t listener_count;
-	struct connection *connections; /* list of all */
+	struct connection *connections; /* linked list of all connections */
 	unsigned int connection_count;
 	struct unit *units;
 	uint8_t *pattern; /* DATA_IN_MAX bytes of the constant pattern */
@@ -91,31 +93,31 @@ struct target {
 	bool stop;
 };
 
-/** What login agreed. */
+/** Parameters negotiated at login. */
 struct parameters {
 	uint32_t initiator_max_recv, first_burst, max_burst, max_r2t;
 	bool header_digest, data_digest, immediate_data, initial_r2t;
 };
 
-/** A write whose data is not complete. */
+/** A write whose data has not been received completely. */
 struct write_task {
 	bool used;
-	bool unsolicited; /* Data-Out with TTT ffffffff may come */
+	bool unsolicited; /* unsolicited Data-Out (TTT ffffffffh) is expected */
 	uint32_t itt;
 	uint64_t lun;
-	uint64_t offset;        /* byte offset on the unit */
+	uint64_t offset;        /* byte offset in the LUN */
 	uint32_t length;        /* bytes the command writes */
-	uint32_t received;      /* bytes that arrived, in order */
-	uint32_t requested;     /* bytes asked for by R2T or sent unasked */
+	uint32_t received;      /* bytes received, in order */
+	uint32_t requested;     /* bytes requested by R2T or sent unsolicited */
 	uint32_t r2t_sn, r2t_outstanding;
-	uint32_t data_sn;       /* next of the burst now arriving */
-	uint32_t expected_data; /* EDTL, for the residual */
-	uint32_t burst_end;     /* the end of the burst now arriving */
+	uint32_t data_sn;       /* next DataSN in the current burst */
+	uint32_t expected_data; /* Expected Data Transfer Length, for the residual */
+	uint32_t burst_end;     /* end offset of the current burst */
 	uint8_t cdb[16];
-	uint8_t *parameters;    /* of UNMAP or WRITE SAME; NULL: block data */
+	uint8_t *parameters;    /* parameter list, such as for UNMAP; NULL for block data */
 };
 
-/** Text of a login or text exchange, in pieces. */
+/** Text of a login or text exchange, which may span several PDUs. */
 struct text {
 	char *in;
 	size_t in_bytes;
@@ -123,18 +125,18 @@ struct text {
 	size_t out_bytes, out_sent;
 };
 
-/** The PDU whose data segment is now arriving. */
+/** The PDU that is being received. */
 struct arrival {
 	bool active;
 	uint8_t header[HEADER_MAX];
-	size_t header_bytes;  /* of it that arrived */
-	uint32_t data_left;   /* data, padding and digest still to come */
+	size_t header_bytes;  /* header bytes received so far */
+	uint32_t data_left;   /* remaining bytes of data, padding and digest */
 	uint32_t data_bytes, seen;
 	uint32_t crc;
 	uint8_t crc_wire[4];
-	uint8_t *sink; /* where the data goes, or NULL */
+	uint8_t *sink; /* destination of the data; NULL: discard it */
 	bool has_task;
-	uint32_t task; /* index into ->writes, with has_task */
+	uint32_t task; /* index into ->writes; valid if has_task */
 };
 
 enum login_stage { STAGE_SECURITY = 0, STAGE_OPERATIONAL = 1, STAGE_FULL = 3 };
@@ -150,15 +152,15 @@ struct connection {
 	uint8_t isid[6];
 	uint16_t tsih;
 	uint32_t target_index;
-	uint64_t unit_attentions; /* a bit for each LUN */
-	uint64_t preempted;       /* the same, 2Ah/05h */
+	uint64_t unit_attentions; /* bit mask of LUNs with a pending 29h/00h */
+	uint64_t preempted;       /* bit mask of LUNs with a pending 2Ah/05h */
 	struct parameters parameters;
 	uint32_t stat_sn, exp_cmd_sn;
 	struct text text;
 	struct arrival arrival;
 	struct write_task *writes; /* grows on demand */
 	uint32_t write_count, write_hint;
-	struct iovec *pending; /* a short send's rest; no reading until it is gone */
+	struct iovec *pending; /* unsent output; receiving pauses until it is sent */
 	size_t pending_count, pending_at;
 	uint8_t *pending_bytes;
 };
@@ -202,11 +204,11 @@ void write_drop(struct connection *connection, bool all, uint32_t itt);
 struct scsi_answer {
 	uint8_t status;
 	uint8_t sense[18]; /* valid with CHECK CONDITION */
-	uint8_t *data;     /* in the arena */
+	uint8_t *data;     /* allocated from the output arena */
 	uint32_t bytes;
 };
 
-/** What a CDB moves to or from the unit's blocks. */
+/** The block range that a CDB reads or writes. */
 struct scsi_extent {
 	bool write;
 	uint64_t block;
@@ -214,27 +216,37 @@ struct scsi_extent {
 };
 
 /* reserve.c */
-/** Is there no reservation that keeps this nexus from it? */
+/**
+ * reserve_allows_access - check whether the reservation, if any, allows this nexus to access the
+ * LUN.
+ * @changes: the command modifies data
+ */
 bool reserve_admits(const struct unit *unit, const struct connection *connection, bool changes);
-/** PERSISTENT RESERVE OUT with its parameters. */
+/** reserve_out - execute PERSISTENT RESERVE OUT with the parameter list @data. */
 void reserve_out(struct target *target, struct connection *connection, uint64_t lun,
 		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_answer *out);
-/** PERSISTENT RESERVE IN; out->data is there. */
+/** reserve_in - execute PERSISTENT RESERVE IN. The caller provides a zeroed buffer in out->data. */
 void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_answer *out);
 
 void scsi_sense(struct scsi_answer *out, uint8_t key, uint8_t asc, uint8_t ascq);
 struct unit *scsi_unit(struct target *target, const struct connection *connection, uint64_t lun);
-/** Reads a READ or WRITE CDB of any length; false: it is another command. */
+/** scsi_extent - decode a READ or WRITE CDB of any length. Returns false for other commands. */
 bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out);
-/** Has the command data for the target that are not blocks, and do we know it? */
+/**
+ * scsi_takes_parameters - check whether @cdb is a supported command whose data-out is a parameter
+ * list or pattern, rather than blocks to store.
+ */
 bool scsi_takes_parameters(const uint8_t *cdb);
-/** May the command run at all? Fills @out if not; changes nothing. */
+/**
+ * scsi_precheck - check whether the command may run. If not, fill in @out with the error and return
+ * false. Changes no target state.
+ */
 bool scsi_admit(struct target *target, const struct connection *connection, uint64_t lun,
 		const uint8_t *cdb, struct scsi_answer *out);
-/** Every command without data to the target. */
+/** scsi_execute - execute a command that has no data-out and does not read blocks. */
 void scsi_execute(struct target *target, struct connection *connection, uint64_t lun,
 		  const uint8_t *cdb, struct scsi_answer *out);
-/** The data of UNMAP or WRITE SAME arrived; other commands with such data do nothing. */
+/** scsi_apply - execute UNMAP or WRITE SAME once its data has arrived. Ignores other commands. */
 void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, const uint8_t *data,
 		uint32_t bytes);
 void send_status(struct target *target, struct connection *connection, const uint8_t *request,

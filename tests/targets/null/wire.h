@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The few words of RFC 7143 and SPC/SBC that the null target speaks. Written anew
- * on purpose: a test peer that shares its decoder with pathd would share its mistakes.
+ * The subset of RFC 7143 and SPC/SBC wire formats that the null target uses. It deliberately shares
+ * no code with pathd: a test peer with the same decoder would have the same bugs.
  */
 #pragma once
 
@@ -25,9 +25,9 @@ enum offset {
 	AT_FLAGS = 1, AT_AHS_WORDS = 4, AT_DATA_LENGTH = 5, AT_LUN = 8, AT_ITT = 16, AT_TTT = 20,
 	AT_CMD_SN = 24,      /* requests */
 	AT_EXP_STAT_SN = 28, /* requests */
-	AT_STAT_SN = 24,     /* answers */
-	AT_EXP_CMD_SN = 28,  /* answers */
-	AT_MAX_CMD_SN = 32,  /* answers */
+	AT_STAT_SN = 24,     /* responses */
+	AT_EXP_CMD_SN = 28,  /* responses */
+	AT_MAX_CMD_SN = 32,  /* responses */
 	AT_CDB = 32,
 };
 
@@ -84,7 +84,7 @@ static inline void put64(uint8_t *p, uint64_t value)
 	put32(p + 4, (uint32_t)value);
 }
 
-/** Serial-number arithmetic of RFC 1982: is @a before @b? */
+/** serial_before - check whether @a precedes @b in serial number arithmetic (RFC 1982). */
 static inline int serial_before(uint32_t a, uint32_t b)
 {
 	return (int32_t)(a - b) < 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Data from the initiator: immediate, unsolicited, and asked for by R2T. */
+/* Receives write data from the initiator: immediate, unsolicited and solicited by R2T. */
 #include <stdlib.h>
 
 #include "target.h"
@@ -46,7 +46,7 @@ void write_drop(struct connection *connection, bool all, uint32_t itt)
 			end_task(&connection->writes[i]);
 }
 
-/* Where byte @offset of the task's data belongs, or NULL: nowhere. */
+/* Return the destination for byte @offset of the task's data, or NULL if the data is discarded. */
 static uint8_t *sink(struct target *target, struct connection *connection,
 		     const struct write_task *task, uint32_t offset)
 {
@@ -58,7 +58,10 @@ static uint8_t *sink(struct target *target, struct connection *connection,
 	return unit && unit->data ? unit->data + task->offset + offset : NULL;
 }
 
-/** write_begin - a command with data to us; without a task its data is swallowed. */
+/**
+ * write_begin - create a task for a command with data-out. Returns NULL if the command is rejected;
+ * its data is then discarded.
+ */
 struct write_task *write_begin(struct target *target, struct connection *connection,
 			       const uint8_t *bhs)
 {
@@ -163,7 +166,9 @@ static void advance(struct target *target, struct connection *connection, struct
 	ask(target, connection, task);
 }
 
-/** write_on_command_data - the command and its immediate data are complete. */
+/**
+ * write_on_command_data - continue a write after its command PDU and immediate data have arrived.
+ */
 void write_on_command_data(struct target *target, struct connection *connection)
 {
 	struct write_task *task = &connection->writes[connection->arrival.task];
@@ -189,7 +194,9 @@ static struct write_task *find(struct connection *connection, const uint8_t *bhs
 	return NULL;
 }
 
-/** write_begin_data_out - a Data-Out header: which write, and is it the next piece? */
+/**
+ * write_begin_data_out - find the write for a Data-Out header, and check DataSN, offset and F bit.
+ */
 void write_begin_data_out(struct target *target, struct connection *connection)
 {
 	struct arrival *arrival = &connection->arrival;
@@ -198,7 +205,7 @@ void write_begin_data_out(struct target *target, struct connection *connection)
 	struct write_task *task = find(connection, bhs);
 	const uint32_t offset = get32(bhs + 40);
 
-	if (!task) { /* refused or aborted: its unsolicited data, or what was on its way */
+	if (!task) { /* late data for a rejected or aborted write */
 		return;
 	}
 	if (unsolicited != task->unsolicited)
@@ -224,7 +231,7 @@ void write_begin_data_out(struct target *target, struct connection *connection)
 	arrival->sink = sink(target, connection, task, offset);
 }
 
-/** write_on_data_out - its data is complete. */
+/** write_on_data_out - continue a write after a Data-Out PDU has arrived completely. */
 void write_on_data_out(struct target *target, struct connection *connection)
 {
 	const struct arrival *arrival = &connection->arrival;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Commands, one a line: PATH COMMAND [ARGUMENT]...; PATH is a name or "all". */
+/*
+ * The control socket. Each line is one command: PATH COMMAND [ARGUMENT]..., where PATH is the name
+ * of a path or "all".
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -11,7 +14,10 @@
 
 #include "proxy.h"
 
-/** path_listen - open the path's port; 0 as the port means: any, then the same again. */
+/**
+ * path_listen - start listening on the port of the path. With port 0, the kernel chooses a port on
+ * the first call, and later calls reuse that port.
+ */
 int path_listen(struct proxy *proxy, struct path *path)
 {
 	struct epoll_event event = { .events = EPOLLIN, .data.ptr = path };
@@ -60,7 +66,10 @@ static unsigned int end_pairs(struct proxy *proxy, struct path *path, enum endin
 	return count;
 }
 
-/* Nobody will ever speak on these: the initiator may as well try again. */
+/*
+ * Reset the connections that were accepted in silent mode. They will never be forwarded, so let the
+ * initiator reconnect.
+ */
 static void end_silent(struct proxy *proxy, const struct path *path)
 {
 	struct pair *next;
@@ -171,7 +180,10 @@ static void answer_line(struct proxy *proxy, FILE *out, char *line)
 		pair_update(proxy, pair);
 }
 
-/** control_accept - serve one client at once: its lines are short and it waits for answers. */
+/**
+ * control_accept - accept one control client and execute its commands synchronously. Blocking is
+ * acceptable because the commands are short and the client waits for the replies.
+ */
 void control_accept(struct proxy *proxy)
 {
 	const int fd = accept4(proxy->control_fd, NULL, NULL, SOCK_CLOEXEC);
@@ -198,7 +210,7 @@ void control_accept(struct proxy *proxy)
 		fflush(proxy->log);
 }
 
-/** control_send - be the client: one command, its answer on stdout. */
+/** control_send - act as the client: send one command and print the reply to stdout. */
 int control_send(const char *socket_path, char **words, int count)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };

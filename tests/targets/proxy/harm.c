@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What is done to the bytes themselves, and what is read from them. */
+/* Modification and inspection of the forwarded data. */
 #include <string.h>
 
 #include "proxy.h"
 
 /**
- * harm_chunk - overwrite and inject bytes as the path's plan says.
- * @data: has room for CHUNK_BYTES / 2 more
+ * corrupt_chunk - overwrite and insert bytes according to the failure settings of the path.
+ * @data: must have space for CHUNK_BYTES / 2 additional bytes
+ *
  * Returns the new number of bytes.
  */
 size_t harm_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
@@ -32,8 +33,9 @@ size_t harm_chunk(struct proxy *proxy, struct path *path, enum direction directi
 }
 
 /**
- * rewrite_addresses - let a SendTargets answer name the proxy's ports, not the target's.
- * Only texts of equal length can be exchanged, so give the proxy ports with as many digits.
+ * rewrite_addresses - replace the target's addresses in a SendTargets response with those of the
+ * proxy. The replacement must have the same length, so choose proxy ports with the same number of
+ * digits as the target's ports.
  */
 void rewrite_addresses(const struct proxy *proxy, uint8_t *data, size_t bytes)
 {
@@ -63,8 +65,8 @@ static bool moves_blocks(uint8_t operation)
 }
 
 /**
- * watch_login - log when a session reaches full feature and when it first carries a
- * READ or WRITE of block data. Reads PDUs that begin with a chunk, as they do then.
+ * watch_login - log when a session reaches full feature phase and when it sends its first READ or
+ * WRITE. Assumes that @data starts at a PDU boundary, which holds at that stage of a session.
  */
 void watch_login(struct proxy *proxy, struct pair *pair, enum direction direction,
 		 const uint8_t *data, size_t bytes)

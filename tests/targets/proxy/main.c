@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* fault-proxy - options, the loop, and the clock. */
+/* fault-proxy: command-line options, main loop and timer. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <getopt.h>
@@ -50,7 +50,9 @@ double now_ms(void)
 	return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
-/** random_below - xorshift64; @limit >= 1. */
+/**
+ * random_below - return a pseudo-random number (xorshift64) below @limit, which must be at least 1.
+ */
 uint32_t random_below(struct proxy *proxy, uint32_t limit)
 {
 	uint64_t x = proxy->random_state;

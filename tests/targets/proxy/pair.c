@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One connection through the proxy: bytes in at one side, out at the other. */
+/* Forwards the data of one proxied connection between its two sockets. */
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -29,7 +29,9 @@ static void log_event(const struct proxy *proxy, const char *what, const struct 
 		fprintf(proxy->log, "%s %s at %.3f\n", what, path->name, now_ms());
 }
 
-/** pair_accept - a new connection; with a silent path it is accepted and left alone. */
+/**
+ * pair_accept - accept a connection and connect to the target. On a silent path, only accept it.
+ */
 void pair_accept(struct proxy *proxy, struct path *path)
 {
 	const int on = 1;
@@ -67,7 +69,10 @@ void pair_accept(struct proxy *proxy, struct path *path)
 	pair_update(proxy, pair);
 }
 
-/** pair_finish - close both sockets; freed by pair_bury() after the batch of events. */
+/**
+ * pair_finish - close both sockets. pair_free_closed() frees the pair after the current batch of
+ * events.
+ */
 void pair_finish(struct proxy *proxy, struct pair *pair)
 {
 	if (pair->dead)
@@ -97,7 +102,7 @@ void pair_finish(struct proxy *proxy, struct pair *pair)
 	proxy->graveyard = pair;
 }
 
-/** pair_reset - both sides get an RST. */
+/** pair_reset - close both sockets with a TCP RST. */
 void pair_reset(struct proxy *proxy, struct pair *pair)
 {
 	const struct linger now = { .l_onoff = 1 };
@@ -118,7 +123,7 @@ void pair_bury(struct proxy *proxy)
 	}
 }
 
-/* A chunk may leave when its time has come and the drip has something left. */
+/* A chunk may be sent when its delay has expired and the rate limit allows it. */
 static bool may_send(const struct pair *pair, enum direction direction)
 {
 	const struct flow *flow = &pair->flow[direction];
@@ -128,7 +133,7 @@ static bool may_send(const struct pair *pair, enum direction direction)
 	       flow->head->due_ms <= now_ms();
 }
 
-/** pair_update - ask epoll for what each side can do now. */
+/** pair_update - set the epoll events of both sockets according to the current state. */
 void pair_update(struct proxy *proxy, struct pair *pair)
 {
 	for (int i = 0; i < 2 && !pair->dead; i++) {
@@ -211,7 +216,10 @@ static void enqueue(struct pair *pair, enum direction direction, const uint8_t *
 	flow->queued += bytes;
 }
 
-/* The common case: nothing waits and no fault is set, so the bytes go straight on. */
+/*
+ * Fast path: if nothing is queued and no delay or limit is set, forward the data without queueing
+ * it. Returns the number of bytes sent.
+ */
 static size_t send_straight(struct pair *pair, enum direction direction, const uint8_t *data,
 			    size_t bytes)
 {
@@ -241,7 +249,7 @@ static void receive(struct proxy *proxy, struct pair *pair, enum direction direc
 {
 	struct path *path = pair->path;
 	uint8_t *data = proxy->buffer;
-	/* Room for what a fault injects. */
+	/* Leave half of the buffer free for injected bytes. */
 	const ssize_t got = recv(pair->side[!direction].fd, data, CHUNK_BYTES / 2, MSG_DONTWAIT);
 	size_t bytes, sent;
 
@@ -288,7 +296,10 @@ void pair_on_ready(struct proxy *proxy, struct side *side, uint32_t events)
 	} else if (pair->silent) {
 		return pair_reset(proxy, pair);
 	} else if (pair->path->plan[!outbound].stopped) {
-		/* A black hole tells nobody that one end is gone; what it sent may come late. */
+		/*
+		 * A black hole must not reveal that one side has closed. Data that this side sent
+		 * may still be delivered later.
+		 */
 		if (events & (EPOLLERR | EPOLLHUP)) {
 			epoll_ctl(proxy->epoll_fd, EPOLL_CTL_DEL, side->fd, NULL);
 			side->parked = true;
@@ -303,7 +314,9 @@ void pair_on_ready(struct proxy *proxy, struct side *side, uint32_t events)
 		pair_update(proxy, pair);
 }
 
-/** pair_tick - every TICK_MS: drips get their next bytes, delayed chunks their turn. */
+/**
+ * pair_tick - refill the rate limits and send the delayed chunks that are due. Runs every TICK_MS.
+ */
 void pair_tick(struct proxy *proxy)
 {
 	struct pair *next;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * fault-proxy: TCP between initiator and target, with one listening port for each
- * path and a fault of its own in each. Driven by lines on a unix socket.
+ * fault-proxy: a TCP proxy between initiator and target that injects network failures. Each path
+ * has its own listening port and its own failure settings, which are controlled by text commands on
+ * a Unix socket.
  */
 #pragma once
 
@@ -13,35 +14,35 @@
 
 #define PATHS_MAX 64
 #define CHUNK_BYTES (128u << 10)
-#define QUEUE_BYTES (1u << 20) /* held back in one direction; then reading stops */
+#define QUEUE_BYTES (1u << 20) /* queue limit per direction; reading stops above it */
 #define TICK_MS 10
 
 enum direction { TO_TARGET, TO_INITIATOR };
 
-/** What happens to bytes of one direction of a path. */
+/** Failure settings for one direction of a path. */
 struct fault_plan {
 	bool stopped;          /* nothing is read or sent */
-	bool dropped;          /* read, acknowledged, forgotten */
-	uint32_t drip_bytes;   /* for each tick; 0: no limit */
+	bool dropped;          /* data is read, and so acknowledged, but discarded */
+	uint32_t drip_bytes;   /* rate limit in bytes per tick; 0: no limit */
 	uint32_t delay_ms;
-	uint32_t garbage_each; /* one byte in so many is overwritten; 0: none */
-	uint32_t inject_bytes; /* once, before the next byte */
+	uint32_t garbage_each; /* overwrite one byte in this many; 0: none */
+	uint32_t inject_bytes; /* insert this many random bytes, once */
 };
 
 struct path {
 	const char *name;
 	struct sockaddr_in listen, target;
 	char listen_text[32], target_text[32];
-	int listen_fd; /* -1: refusing */
-	bool silent;   /* new connections are accepted and left alone */
+	int listen_fd; /* -1: connections are refused */
+	bool silent;   /* accept new connections but never forward them */
 	bool cutting;
-	uint64_t cut_after; /* bytes to go, with cutting */
+	uint64_t cut_after; /* bytes left until the reset; valid if cutting */
 	struct fault_plan plan[2];
 	uint64_t bytes[2];
 	uint32_t accepted;
 };
 
-/** Bytes that wait for their time or for room in the socket. */
+/** Queued data that waits for its delay to expire or for space in the socket buffer. */
 struct chunk {
 	struct chunk *next;
 	double due_ms;
@@ -52,11 +53,11 @@ struct chunk {
 struct flow {
 	struct chunk *head, **tail;
 	size_t queued;
-	uint32_t allowance; /* drip bytes left in this tick */
+	uint32_t allowance; /* bytes that drip_bytes still allows in this tick */
 	bool ended;         /* the sender sent FIN */
 };
 
-/** A connection's two sockets. side[TO_TARGET] is the socket to the target. */
+/** The two sockets of a proxied connection. side[TO_TARGET] is the socket to the target. */
 struct pair {
 	struct pair *next, *previous;
 	struct path *path;
@@ -64,11 +65,11 @@ struct pair {
 		struct pair *pair;
 		int fd;
 		uint32_t events;
-		bool parked; /* its peer is gone, but the black hole does not tell */
+		bool parked; /* the peer closed, but this is hidden while the path is stopped */
 	} side[2];
 	struct flow flow[2];
 	bool connecting, silent, dead, logged_in, carried;
-	size_t rewritten; /* bytes to the initiator looked at for addresses */
+	size_t rewritten; /* bytes to the initiator that were searched for addresses */
 };
 
 struct proxy {

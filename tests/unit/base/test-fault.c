@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* One sentence, whatever its layers put in front. */
+/* Error messages, and the prefixes that callers add to them. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

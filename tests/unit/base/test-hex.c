@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Bytes as people and messages write them. */
+/* Parsing and formatting of hexadecimal byte strings. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

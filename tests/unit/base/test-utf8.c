@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What of a foreign text may reach a terminal. */
+/* Which characters of untrusted text may be printed to a terminal. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What targets answered to the commands of bring-up, byte for byte as far as not zero: tgt 1.0.85
- * (a plain and a thin LUN) and istgt 0.4; LIO made after its source, its RTPG captured.
+ * Responses of real targets to the path initialization commands, with trailing zeros omitted. Those
+ * of tgt 1.0.85 (a plain and a thin LUN) and istgt 0.4 were captured. Those of LIO were derived
+ * from its source code, except for RTPG, which was captured.
  */
 #pragma once
 

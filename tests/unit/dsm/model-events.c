@@ -8,8 +8,8 @@
 #include "model-events.h"
 
 #define FOREIGN_KEY 0x1122334455660003
-#define KINDS_MAX 2  /* in one run, beside what happens in each */
-#define CROWD 1100   /* keys: more than a list has room for */
+#define KINDS_MAX 2  /* rare event kinds per run */
+#define CROWD 1100   /* more keys than fit into a READ KEYS response */
 
 static uint32_t choose(struct rig *rig, uint32_t count)
 {
@@ -21,7 +21,7 @@ static size_t choose_peer(struct rig *rig, size_t node)
 	return (node + 1 + choose(rig, (uint32_t)rig->node_count - 1)) % rig->node_count;
 }
 
-/* Each is another one. */
+/* Return a new boot ID. */
 static const char *boot_again(void)
 {
 	static char names[64][12];
@@ -32,9 +32,9 @@ static const char *boot_again(void)
 	return names[last];
 }
 
-/* ---- what happens in each run ---- */
+/* ---- events of every run ---- */
 
-/* False: nobody would give it. */
+/* Choose a random request. Returns false if no administrator would issue it. */
 static bool draw_order(struct rig *rig, size_t node, struct dsm_reservation_order *out)
 {
 	static const enum dsm_reservation_verb verbs[] = {
@@ -53,7 +53,7 @@ static bool draw_order(struct rig *rig, size_t node, struct dsm_reservation_orde
 		const uint64_t key = rig_key_there(rig, peer);
 
 		order.key = key != 0 ? key : rig->nodes[peer].config.key;
-		/* Nobody fences itself, nor nodes of other clusters. */
+		/* A node fences neither itself nor nodes of other clusters. */
 		if (reservation_key_owner(order.key, rig->nodes[node].config.key) !=
 		    RESERVATION_KEY_PEER)
 			return false;
@@ -72,7 +72,7 @@ static void give_order(struct rig *rig, size_t node)
 		rig_order(rig, node, &order);
 }
 
-/* Fences of several units: most get their turn, some are called off. */
+/* Simulate multi-LUN fences: let most waiting requests proceed, and cancel some. */
 static void give_turns(struct rig *rig)
 {
 	for (size_t i = 0; i < rig->node_count; i++)
@@ -85,7 +85,7 @@ static void change_key(struct rig *rig, size_t node)
 {
 	struct dsm_reservation_config *config = &rig->nodes[node].config;
 
-	/* A path that was down still has the key of a former id where keys are kept: until an unfence. */
+	/* With APTPL, a path that was down keeps the key of the previous ID until an unfence. */
 	if ((config->key != rig_key(node, false) && config->key != rig_key(node, true)) ||
 	    config->aptpl || rig->unclear)
 		return;
@@ -93,13 +93,13 @@ static void change_key(struct rig *rig, size_t node)
 	rig_configure(rig, node);
 }
 
-/* A host of another cluster that registers where it should not. */
+/* A host of another cluster registers on this LUN by mistake. */
 static void trespass(struct rig *rig)
 {
 	static const struct sim_port port = { "iqn.stranger", 0x800000000001, 1 };
 	const uint32_t login = sim_unit_login(&rig->unit, &port);
 
-	/* The first meets the attention of its login. */
+	/* The first attempt receives the unit attention of the login. */
 	for (int i = 0; i < 2; i++)
 		sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, 0x1122334455660001);
 }
@@ -154,14 +154,14 @@ static void happen_always(struct rig *rig, size_t node)
 	}
 }
 
-/* ---- what happens in some ---- */
+/* ---- rare events ---- */
 
 static void keep_keys(struct rig *rig)
 {
 	rig->unclear = true;
 	for (size_t i = 0; i < rig->node_count; i++) {
 		rig->nodes[i].config.aptpl = true;
-		/* Of a node's keys some may come back later, when others were taken. */
+		/* Some of a node's keys may reappear after its other keys were preempted. */
 		rig->nodes[i].unsure |= (rig->unit.quirks & SIM_HIDES_KEPT) != 0;
 	}
 }
@@ -180,7 +180,7 @@ static void make_twin(struct rig *rig)
 {
 	rig->nodes[rig->node_count - 1].config.key = rig->nodes[0].config.key;
 	rig->unclear = true;
-	/* When one of them leaves, the other's key may go. */
+	/* When one of them leaves, it may remove the other's key. */
 	rig->nodes[0].unsure = rig->nodes[rig->node_count - 1].unsure = true;
 }
 
@@ -189,7 +189,10 @@ static void crowd(struct rig *rig, size_t node)
 	rig->unit.crowd = rig->unit.crowd ? 0 : CROWD;
 	rig->unit.generation += CROWD;
 	rig->unclear = rig->crowded = true;
-	/* A node whose key has no room in the list, and no name, makes the safe guess. */
+	/*
+	 * If its key is not in the truncated list, a node without READ FULL STATUS assumes the
+	 * worst.
+	 */
 	for (size_t i = 0; i < rig->node_count; i++)
 		rig->nodes[i].unsure |= (rig->unit.quirks & SIM_NO_FULL_STATUS) != 0;
 }
@@ -211,7 +214,7 @@ static void forget_backups(struct rig *rig)
 	memset(backups, 0, sizeof(backups));
 }
 
-/* Who puts an old disk in place starts the node with it. */
+/* Back up a node's disk, or restore the backup and reboot the node. */
 static void restore_disk(struct rig *rig, size_t index)
 {
 	struct rig_node *node = &rig->nodes[index];
@@ -223,7 +226,7 @@ static void restore_disk(struct rig *rig, size_t index)
 	rig_say(rig, index, "has its disk of some time ago");
 	rig_crash(rig, index, false);
 	node->disk = backups[index];
-	node->unsure = rig->unclear = true; /* it may have left since */
+	node->unsure = rig->unclear = true; /* it may have left since the backup */
 	node->has_disk = node->outdated = true;
 	rig_restart(rig, index, boot_again());
 }
@@ -238,7 +241,7 @@ static void hear_nothing(struct rig *rig)
 	rig->deaf = true;
 }
 
-/* An array with a port group for each port. */
+/* Simulate an array with one port group per port. */
 static void make_heads(struct rig *rig)
 {
 	rig->heads = true;
@@ -252,13 +255,15 @@ static void reset(struct rig *rig, size_t node)
 			return;
 }
 
-/* With SPEC_I_PT, or for all target ports: the generation counts one. */
+/* Register several ports in one command (SPEC_I_PT or ALL_TG_PT): PRGENERATION grows by 1. */
 static void register_several(struct rig *rig, size_t node)
 {
 	static const char *const hosts[] = { "iqn.tool1", "iqn.tool2", "iqn.tool3" };
 	struct sim_unit *unit = &rig->unit;
 
-	/* Without names only the generation tells of a fence, and this can make it look the same. */
+	/*
+	 * Without READ FULL STATUS only PRGENERATION reveals a fence, and this event could mask it.
+	 */
 	if ((unit->quirks & SIM_NO_FULL_STATUS) ||
 	    unit->registration_count + ARRAY_SIZE(hosts) > SIM_REGISTRATIONS_MAX / 2)
 		return;
@@ -289,7 +294,7 @@ static void keep_one_off(struct rig *rig)
 	node->absent = true;
 }
 
-/* Into whatever goes on; or a machine that was there begins anew, with its number and a new disk. */
+/* Power on a new node during a request, or reinstall a node with the same ID and an empty disk. */
 static void switch_on(struct rig *rig, size_t node)
 {
 	const size_t last = rig->node_count - 1;
@@ -318,8 +323,8 @@ static void change_temper(struct rig *rig, size_t node)
 }
 
 /*
- * A daemon has died while it compared this path with others. Nobody does that when there are keys: so none is left
- * where it would count for paths that are in use, too.
+ * Leave a probe key, as if a daemon had crashed while verifying this path. pathd registers no probe
+ * key if other keys exist, so skip LUNs where it would also cover paths that are in use.
  */
 static void leave_mark(struct rig *rig, size_t node)
 {
@@ -329,7 +334,7 @@ static void leave_mark(struct rig *rig, size_t node)
 	if (path->nexus != 0 || (rig->unit.quirks & SIM_INITIATOR_REGISTERS))
 		return;
 	rig_up(rig, node, index);
-	/* The first meets the attention of its login. */
+	/* The first attempt receives the unit attention of the login. */
 	for (int i = 0; i < 2 && path->nexus != 0; i++)
 		sim_unit_change(&rig->unit, path->nexus, SCSI_PR_REGISTER, 0, 0,
 				reservation_mark((uint32_t)node, (uint8_t)choose(rig, 3)));
@@ -339,8 +344,9 @@ static void leave_mark(struct rig *rig, size_t node)
 
 static const struct kind {
 	const char *name;
-	void (*prepare)(struct rig *rig);             /* or NULL */
-	void (*happen)(struct rig *rig, size_t node); /* every fifth event; or NULL */
+	void (*prepare)(struct rig *rig);             /* optional */
+	/* optional; used for about one event in five */
+	void (*happen)(struct rig *rig, size_t node);
 } kinds[] = {
 	{ "kept keys", keep_keys, restart_unit },
 	{ "second cluster", make_stranger, NULL },

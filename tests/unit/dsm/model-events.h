@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What happens in the random runs of test-reservation-model.c: daemons crash, paths come and go,
- * administrators give orders; and in each run up to two kinds of events that are rarer.
+ * Event generator for the random runs of test-reservation-model.c. In every run daemons crash,
+ * paths fail and recover, and administrators issue requests. Each run adds up to two rarer kinds of
+ * events.
  */
 #pragma once
 
 #include "reservation-rig.h"
 
-/** Chooses what else this run has in store. After rig_start(), with ->choose() set. */
+/** Choose the rare event kinds for this run. Call it after rig_start(), with ->choose() set. */
 void model_prepare(struct rig *rig);
-/** The next event. */
+/** Generate the next event. */
 void model_happen(struct rig *rig);
-/** Names of what was chosen: "", or "second cluster, late commands". Static storage. */
+/**
+ * Return the names of the chosen kinds in static storage: "", or "second cluster, late commands".
+ */
 const char *model_kinds(void);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The cluster in virtual time: what happens to nodes, and when. */
+/* The simulated cluster: node events and the virtual-time scheduler. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -40,7 +40,7 @@ static uint32_t choose_first(void *owner, uint32_t count)
 	return 0;
 }
 
-/* It changes with events only, and is asked after each event of any node. */
+/* Cache the wake time: only events change it, and the scheduler reads it after every event. */
 static void note_wake(struct rig_node *node)
 {
 	if (!dsm_reservation_wake(node->machine, &node->wake_ms))
@@ -117,7 +117,7 @@ void rig_say(const struct rig *rig, size_t node, const char *format, ...)
 	putchar('\n');
 }
 
-/* Mostly soon, sometimes after something else. */
+/* Most delays are short, but some are long enough to reorder events. */
 uint64_t rig_soon(struct rig *rig)
 {
 	static const uint16_t delays_ms[] = { 1, 2, 3, 5, 8, 40, 300, 1500 };
@@ -125,7 +125,7 @@ uint64_t rig_soon(struct rig *rig)
 	return rig->now_ms + delays_ms[rig->choose(rig->owner, ARRAY_SIZE(delays_ms))];
 }
 
-/* ---- the machine and its answers ---- */
+/* ---- driving the state machine ---- */
 
 static void end_order(struct rig *rig, struct rig_node *node)
 {
@@ -233,7 +233,7 @@ void rig_up(struct rig *rig, size_t index, size_t path_index)
 		return;
 	rig_say(rig, index, "path %u comes up", path->id);
 	path->nexus = sim_unit_login(&rig->unit, &path->port);
-	/* Who brings a path up meets its attentions first. */
+	/* Path initialization consumes the pending unit attentions first. */
 	while (sim_unit_execute(&rig->unit, path->nexus, &command, &answer) &&
 	       answer.status != SCSI_GOOD)
 		preempted |= answer.code == 0x2a03 || answer.code == 0x2a05;
@@ -261,7 +261,7 @@ void rig_down(struct rig *rig, size_t index, size_t path_index)
 		rig_cut(rig, node, nexus);
 		rig_feed(rig, node, &event);
 	}
-	/* The unit hears of it, or it does not, and writes that are on their way may still come. */
+	/* If the target does not notice the disconnect, writes in flight may still arrive. */
 	if (rig->choose(rig->owner, 2) == 0)
 		sim_unit_logout(&rig->unit, nexus);
 }
@@ -388,7 +388,7 @@ struct next {
 	uint64_t at_ms;
 	enum due due;
 	struct rig_node *node;
-	void *what; /* the write, or the straggler */
+	void *what; /* the write or the late command */
 };
 
 static void sooner(struct next *next, uint64_t at_ms, enum due due, struct rig_node *node,
@@ -425,14 +425,14 @@ static struct next find_next(struct rig *rig, uint64_t until_ms)
 	return next;
 }
 
-/* A daemon would do nothing else any more. */
+/* A tick that requests another tick immediately would make the daemon spin. */
 static void look_at_wake(struct rig *rig, const struct rig_node *node)
 {
 	if (node->wake_ms <= rig->now_ms)
 		rig->broken = "a tick wants another one at once";
 }
 
-/* In the midst of whatever it was doing, and the next one begins at once. */
+/* When ->steps_left reaches 0, crash the daemon mid-operation and restart it immediately. */
 static void count_down(struct rig *rig, struct rig_node *node)
 {
 	const size_t index = (size_t)(node - rig->nodes);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A cluster in virtual time: nodes with a reservation machine each, their paths to one simulated
- * unit, a disk for each node's record, and writes through the paths that are admitted. Whatever
- * could go one way or another is asked of ->choose(), so a run can be repeated or enumerated.
+ * Test fixture that simulates a cluster in virtual time. Each node has a reservation state machine,
+ * paths to one simulated LUN and a local disk for its record, and writes through its enabled paths.
+ * Every nondeterministic decision comes from ->choose(), so runs can be repeated or enumerated.
  *
- * After every event the rig looks at what must always hold; ->broken names what did not.
+ * The fixture checks its invariants after every event, and ->broken describes the first violation.
  */
 #pragma once
 
@@ -20,23 +20,23 @@
 #define RIG_STRAGGLERS_MAX 4
 #define RIG_CLUSTER 0xaabbccccbbaa
 
-/** Keys of node @index from 0: the first when it starts, the second for when it gets another. */
+/** Return the key of node @index (from 0): its initial key, or with @second the one for a rekey. */
 static inline uint64_t rig_key(size_t index, bool second)
 {
 	return reservation_key(RIG_CLUSTER, (uint16_t)(index + 1 + (second ? 0x100 : 0)));
 }
 
-/** What becomes of a command on its way. */
+/** What happens to a command in flight. */
 enum rig_fate {
 	RIG_DELIVERED,
-	RIG_REPLY_LOST, /* executed, but the node hears nothing in time */
-	RIG_LOST,       /* not executed, and the same */
-	RIG_ANSWERED,   /* not executed, but answered as planned */
+	RIG_REPLY_LOST, /* executed, but the response times out */
+	RIG_LOST,       /* not executed, and times out */
+	RIG_ANSWERED,   /* not executed, but gets the planned response */
 };
 
-/** The fate of the next commands of one kind. */
+/** Error injection for the next commands of one kind. */
 struct rig_plan {
-	unsigned int times; /* counts down */
+	unsigned int times; /* remaining number of commands to affect */
 	enum rig_fate fate;
 	bool reset; /* LOGICAL UNIT RESET, which has no opcode */
 	uint8_t opcode;
@@ -45,21 +45,21 @@ struct rig_plan {
 	struct sim_answer answer;
 };
 
-/** What a path that is up does with each PERSISTENT RESERVE OUT. */
+/** How a connected path responds to every PERSISTENT RESERVE OUT. */
 enum rig_temper { RIG_WILLING, RIG_BUSY, RIG_FULL, RIG_SILENT };
 
 struct rig_path {
 	uint32_t id;
 	struct sim_port port;
-	uint32_t nexus; /* number of the login; 0: the path is down */
-	bool admitted;  /* as the machine last said */
+	uint32_t nexus; /* login number; 0: the path is down */
+	bool admitted;  /* enabled for I/O, as the state machine last reported */
 	enum rig_temper temper;
 };
 
-/** The machine's command. */
+/** The outstanding command of a state machine. */
 struct rig_flight {
 	enum { RIG_IDLE, RIG_SENT, RIG_ANSWERING } phase;
-	uint64_t at_ms; /* of the next phase */
+	uint64_t at_ms; /* start of the next phase */
 	uint64_t timeout_at_ms;
 	enum rig_fate fate;
 	bool delayed;
@@ -70,9 +70,9 @@ struct rig_flight {
 	uint8_t data[SCSI_PR_IN_MAX];
 };
 
-/** A command whose connection ended on its way: the unit may have taken it in, and has time. */
+/** A command whose connection failed in flight, and which the LUN may still execute later. */
 struct rig_straggler {
-	uint64_t at_ms; /* when it is carried out; 0: there is none */
+	uint64_t at_ms; /* execution time; 0: unused entry */
 	uint32_t nexus;
 	size_t node;
 	struct dsm_reservation_command command;
@@ -83,47 +83,47 @@ struct rig_write {
 	uint64_t at_ms;
 	uint32_t path_id;
 	uint32_t nexus;
-	uint32_t aborts;  /* of the nexus, when it was accepted */
+	uint32_t aborts;  /* abort count of the nexus when the write was accepted */
 };
 
 struct rig_node {
 	struct dsm_reservation *machine;
 	struct dsm_reservation_config config;
-	bool running; /* the daemon */
-	uint64_t wake_ms; /* when its machine wants a tick; UINT64_MAX: never */
-	bool blocked; /* I/O fails at once: as the machine last said */
+	bool running; /* the daemon is running */
+	uint64_t wake_ms; /* time of the next tick; UINT64_MAX: none */
+	bool blocked; /* I/O fails immediately, as the state machine last reported */
 	struct rig_path paths[RIG_PATHS_MAX];
 	size_t path_count;
 	bool storing;
 	uint64_t stored_at_ms;
-	struct dsm_reservation_record store; /* on its way to the disk */
+	struct dsm_reservation_record store; /* being written to ->disk */
 	struct dsm_reservation_record disk;
 	bool has_disk;
-	int disk_error;  /* of all stores from now on; 0: they succeed */
-	uint32_t disk_ms; /* how long a store takes at least */
+	int disk_error;  /* result of all further stores; 0: success */
+	uint32_t disk_ms; /* minimum duration of a store */
 	struct rig_write writes[RIG_WRITES_MAX];
-	bool joined;     /* as it last said, but for a moment without a path */
-	bool robbed;     /* others, or the unit itself, took a key of this node away */
-	bool strayed;    /* it was out for a moment, or its key was */
-	bool unsure;     /* a registration may have been made in a session that has ended */
-	bool preempted;  /* others took its last one, and nobody has let it in again */
+	bool joined;     /* last reported state, ignoring JOINING and UNKNOWN */
+	bool robbed;     /* another node or the LUN removed a key of this node */
+	bool strayed;    /* the node or its key was temporarily absent */
+	bool unsure;     /* it cannot know which of its registrations exist */
+	bool preempted;  /* its last key was preempted, and it has not been readmitted */
 	uint64_t preempted_ms;
-	bool fenced;     /* and somebody was told that it writes no more */
-	bool warned;     /* and it was told so by the unit */
-	bool forgotten;  /* and then the unit forgot all keys */
-	bool favoured;   /* another program on it may have brought it the reservation */
+	bool fenced;     /* preempted, and a fence request has reported success */
+	bool warned;     /* preempted, and the LUN has notified it */
+	bool forgotten;  /* preempted, and then the LUN lost all keys */
+	bool favoured;   /* another program on it may have made it the holder */
 	struct dsm_reservation_order order;
-	struct dsm_reservation_order next_order; /* begins when that one ends */
+	struct dsm_reservation_order next_order; /* starts when ->order completes */
 	bool has_next;
-	bool absent;     /* nobody has switched it on yet */
-	bool outdated;   /* somebody has put an old disk in place */
-	uint32_t steps_left; /* after so many events of its own the daemon crashes; 0: it does not */
-	bool done;       /* the last order has ended: ->result */
+	bool absent;     /* not powered on yet */
+	bool outdated;   /* ->disk was restored from an old backup */
+	uint32_t steps_left; /* events of this node until its daemon crashes; 0: no crash */
+	bool done;       /* the last request has completed with ->result */
 	int result;
-	uint32_t commands, changes; /* sent by the machine; PERSISTENT RESERVE OUT of them */
-	uint32_t blocks; /* written */
-	uint64_t looked_ms; /* when it last read the keys */
-	uint64_t came_ms;   /* when it got a key, having none */
+	uint32_t commands, changes; /* commands sent; PERSISTENT RESERVE OUT among them */
+	uint32_t blocks; /* blocks written to the medium */
+	uint64_t looked_ms; /* time of its last READ KEYS */
+	uint64_t came_ms;   /* when it last went from no registration to one */
 	struct rig_flight flight;
 };
 
@@ -133,64 +133,64 @@ struct rig {
 	struct rig_node nodes[RIG_NODES_MAX];
 	size_t node_count;
 	struct rig_plan plans[RIG_PLANS_MAX];
-	bool heads;   /* each target port is a port group */
+	bool heads;   /* each target port is a separate port group */
 	struct rig_straggler stragglers[RIG_STRAGGLERS_MAX];
-	bool trouble; /* commands are also lost by choice */
-	bool unclear; /* keys alone do not tell: twins, cut lists, old disks, kept keys */
-	bool crowded; /* the list of keys was cut at times: nobody misses its own then */
-	bool late;    /* what was lost with its connection may be carried out later */
-	bool slow;    /* what has no answer in time may be carried out long after it was sent */
-	bool deaf;    /* who writes hears no unit attentions, as above the kernel's SCSI layer */
-	bool trace;   /* tell what happens, on stdout */
-	/** One of @count ways; 0 is the way without trouble. */
+	bool trouble; /* ->choose() may also lose commands or fail them */
+	bool unclear; /* keys are ambiguous: duplicate IDs, truncated lists, old records, APTPL */
+	bool crowded; /* the key list was truncated at times, which hides a missing key */
+	bool late;    /* a command lost with its connection may be executed later */
+	bool slow;    /* a command that times out may be executed long after it was sent */
+	bool deaf;    /* writers see no unit attentions, as above the kernel's SCSI layer */
+	bool trace;   /* print all events to stdout */
+	/** Return one of @count alternatives; 0 is the one without failures. */
 	uint32_t (*choose)(void *owner, uint32_t count);
 	void *owner;
-	const char *broken; /* NULL: all held so far */
-	size_t culprit;     /* the node where */
+	const char *broken; /* the violated invariant; NULL: none so far */
+	size_t culprit;     /* index of the node that violated it */
 };
 
-/** Allocates the machines, once. */
+/** Allocate the fixture and its state machines. It can be reused with rig_start(). */
 struct rig *rig_new(void);
 void rig_free(struct rig *rig);
 
 /**
- * rig_start - a new unit, and nodes whose daemons have just started with all paths down.
+ * rig_start - reset the LUN, and start the daemons of all nodes with all paths down.
  * @quirks: mask of enum sim_quirk
  */
 void rig_start(struct rig *rig, uint32_t quirks, size_t nodes, size_t paths);
 
-/* What happens to a node; indices from 0. */
+/* Node events. Indices start at 0. */
 void rig_up(struct rig *rig, size_t node, size_t path);
 void rig_down(struct rig *rig, size_t node, size_t path);
-/** The sessions end, or stay, as those of a kernel do. */
+/** Crash the daemon. With @sessions_stay its sessions survive, as kernel sessions do. */
 void rig_crash(struct rig *rig, size_t node, bool sessions_stay);
-/** The daemon starts again with what its disk has. @boot: "": the node did not. */
+/** Restart the daemon from its stored record. @boot is the new boot ID, or "" without a reboot. */
 void rig_restart(struct rig *rig, size_t node, const char *boot);
-/** False: an order is running. */
+/** Start a request. Returns false if another one is running or the daemon is down. */
 bool rig_order(struct rig *rig, size_t node, const struct dsm_reservation_order *order);
-/** To an order ->in_turn: its turn has come; @error: or never will. */
+/** Let a request with ->await_proceed continue, or cancel it with @error. */
 void rig_go(struct rig *rig, size_t node, int error);
 void rig_configure(struct rig *rig, size_t node);
-/** Write a block through one of the paths that are admitted. False: there is none. */
+/** Write a block through one of the enabled paths. Returns false if that is not possible. */
 bool rig_write(struct rig *rig, size_t node);
 
-/** All sessions end, and so do the keys unless the unit keeps them. */
+/** Power-cycle the LUN: close all sessions, and drop the keys unless APTPL is set. */
 void rig_power_cycle(struct rig *rig);
 
 void rig_plan(struct rig *rig, const struct rig_plan *plan);
-/** Let @ms pass, or stop when something breaks. */
+/** Advance the time by @ms. Stops at the first violated invariant. */
 void rig_run(struct rig *rig, uint64_t ms);
 
-/** A line of the trace, if there is one. */
+/** Print a line if ->trace is set. */
 __attribute__((format(printf, 3, 4))) void rig_say(const struct rig *rig, size_t node,
 						   const char *format, ...);
 
-/** Another program preempts @victim through a path of @node that is registered. */
+/** Simulate another program that preempts @victim through a registered path of @node. */
 void rig_preempt(struct rig *rig, size_t node, size_t victim);
 
-/** How many registrations the unit has of a node. */
+/** Return the number of registrations that @node has on the LUN. */
 size_t rig_registrations(const struct rig *rig, size_t node);
-/** One of their keys; 0: it has none. */
+/** Return the key of one of these registrations, or 0 if there is none. */
 uint64_t rig_key_there(const struct rig *rig, size_t node);
 
 enum dsm_reservation_state rig_state(const struct rig *rig, size_t node);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Between the nodes of the rig and its unit: commands and writes on their way. */
+/* Simulated transport between the fixture's nodes and its LUN: commands and writes in flight. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ static struct rig_path *path_of(struct rig_node *node, uint32_t path_id)
 	return NULL;
 }
 
-/* ---- the machine's commands ---- */
+/* ---- commands of the state machine ---- */
 
 static void say_command(const struct rig *rig, const struct rig_node *node, const char *what)
 {
@@ -73,7 +73,7 @@ static void set_outcome(struct rig_flight *flight, const struct sim_answer *answ
 	};
 }
 
-/* What units say when they have no time. */
+/* Choose one of the transient errors that LUNs return. */
 static void choose_answer(struct rig *rig, struct rig_flight *flight)
 {
 	static const struct sim_answer answers[] = {
@@ -87,7 +87,7 @@ static void choose_answer(struct rig *rig, struct rig_flight *flight)
 	set_outcome(flight, &answers[rig->choose(rig->owner, ARRAY_SIZE(answers))]);
 }
 
-/* It works, but takes no PERSISTENT RESERVE OUT. */
+/* The path works, but does not accept PERSISTENT RESERVE OUT. */
 static void refuse(struct rig_flight *flight, enum rig_temper temper)
 {
 	flight->fate = temper == RIG_SILENT ? RIG_LOST : RIG_ANSWERED;
@@ -139,7 +139,7 @@ void rig_send(struct rig *rig, struct rig_node *node)
 	}
 }
 
-/* False: the session has ended at the unit, there is no answer. */
+/* Returns false, without a response, if the target no longer has the session. */
 static bool execute(struct rig *rig, struct rig_node *node)
 {
 	struct rig_flight *flight = &node->flight;
@@ -170,7 +170,7 @@ static bool execute(struct rig *rig, struct rig_node *node)
 	return true;
 }
 
-/* It is carried out after what others send meanwhile, and before somebody has it aborted. */
+/* Delay the execution until after other nodes' commands, but not beyond the timeout and abort. */
 static bool has_time(struct rig *rig, struct rig_flight *flight)
 {
 	if (!rig->slow || flight->fate != RIG_REPLY_LOST || flight->delayed ||
@@ -187,7 +187,7 @@ static void arrive(struct rig *rig, struct rig_node *node)
 	struct rig_flight *flight = &node->flight;
 	bool answered = flight->fate == RIG_ANSWERED;
 
-	/* A flush comes behind what the medium has. */
+	/* SYNCHRONIZE CACHE waits for the accepted writes. */
 	if (flight->command.cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 && !answered &&
 	    rig->now_ms < flight->timeout_at_ms && sim_unit_is_writing(&rig->unit)) {
 		flight->at_ms = rig->now_ms + 1;
@@ -243,7 +243,7 @@ static void stay_behind(struct rig *rig, const struct rig_node *node)
 	}
 }
 
-/* Nobody waits for its answer. */
+/* Execute a late command and discard its response. */
 void rig_on_straggler(struct rig *rig, struct rig_straggler *straggler)
 {
 	const struct dsm_reservation_command *command = &straggler->command;
@@ -303,7 +303,7 @@ void rig_preempt(struct rig *rig, size_t by, size_t victim)
 			continue;
 		rig_say(rig, by, "another program preempts %016" PRIx64, key);
 		node->favoured = true;
-		/* It repeats what meets a unit attention. */
+		/* Retry after a unit attention. */
 		while (sim_unit_change(&rig->unit, node->paths[i].nexus, SCSI_PR_PREEMPT,
 				       rig->unit.type, own, key) >> 16 == SCSI_KEY_UNIT_ATTENTION)
 			;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the scenarios of the reservation machine share: two nodes, two paths each, and orders. */
+/* Helpers for the reservation scenarios, most of which use two nodes with two paths each. */
 #pragma once
 
 #include <setjmp.h>
@@ -17,10 +17,10 @@ enum node { A, B };
 #define KEY_A2 rig_key(A, true)
 #define KEY_B rig_key(B, false)
 
-#define SETTLE_MS 3000 /* enough for all that is done at once */
-#define ORDER_MS 130000 /* no order takes longer */
+#define SETTLE_MS 3000 /* enough for all work that starts without a delay */
+#define ORDER_MS 130000 /* upper bound on the duration of a request */
 
-/** Times pass, and all that must hold held. */
+/** Advance the time by @ms, and fail the test if an invariant is violated. */
 static inline void pass(struct rig *rig, uint64_t ms)
 {
 	rig_run(rig, ms);
@@ -29,14 +29,14 @@ static inline void pass(struct rig *rig, uint64_t ms)
 			 (unsigned long long)rig->now_ms, rig->broken);
 }
 
-/** All paths of a node come up. */
+/** Log in all paths of @node. */
 static inline void bring_up(struct rig *rig, enum node node)
 {
 	for (size_t i = 0; i < rig->nodes[node].path_count; i++)
 		rig_up(rig, node, i);
 }
 
-/** Both nodes are in. */
+/** Start two nodes and wait until both have joined. */
 static inline void join_both(struct rig *rig, uint32_t quirks)
 {
 	rig_start(rig, quirks, 2, 2);
@@ -47,7 +47,7 @@ static inline void join_both(struct rig *rig, uint32_t quirks)
 	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
 }
 
-/** How the order ended. */
+/** Run a request on @node to completion and return its result. tell() is the short form. */
 static inline int tell_with(struct rig *rig, enum node node,
 			    const struct dsm_reservation_order *order)
 {
@@ -69,7 +69,7 @@ static inline int tell_force(struct rig *rig, enum node node, enum dsm_reservati
 	return tell_with(rig, node, &(struct dsm_reservation_order){ .verb = verb, .force = true });
 }
 
-/** Blocks that get written of @count tries, one after the other. */
+/** Try @count writes in sequence, and return the number that reached the medium. */
 static inline uint32_t write_blocks(struct rig *rig, enum node node, uint32_t count)
 {
 	const uint32_t before = rig->nodes[node].blocks;
@@ -86,7 +86,9 @@ static inline bool admits(const struct rig *rig, enum node node, size_t path)
 	return rig->nodes[node].paths[path].admitted;
 }
 
-/** PERSISTENT RESERVE OUT, REGISTER is answered so on a path, or on all (0). */
+/**
+ * Return a plan that fails REGISTER with this sense data on one path, or on all if @path_id is 0.
+ */
 static inline struct rig_plan refuse_register(uint32_t path_id, uint8_t key, uint16_t code)
 {
 	return (struct rig_plan){
@@ -99,7 +101,9 @@ static inline struct rig_plan refuse_register(uint32_t path_id, uint8_t key, uin
 	};
 }
 
-/** Another program's session. */
+/**
+ * Log in an initiator that is not a node, clear its unit attentions and return the login number.
+ */
 static inline uint32_t stranger(struct rig *rig)
 {
 	static const struct sim_port port = { "iqn.stranger", 0x800000000001, 1 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which answers prove that older writes are over, and what is sent until one does. */
+/* Write drain of one LUN: which responses confirm it, and which commands are sent until then. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,10 +20,10 @@ struct answer {
 	enum dsm_transport transport;
 };
 
-/** Who a unit says it is: VPD page 83h with one designator. */
+/** The LUN's VPD page 83h, with one designator. */
 struct page {
 	uint8_t bytes[24];
-	bool simple; /* it must get no ordered command */
+	bool simple; /* the LUN must not receive an ORDERED command */
 };
 
 static const struct page plain = {
@@ -44,7 +44,7 @@ struct row {
 	int end;                     /* PROVEN or a negative errno */
 	uint8_t last_opcode;
 	unsigned int commands;
-	const struct page *page; /* NULL: it has none */
+	const struct page *page; /* NULL: the LUN has no page 83h */
 };
 
 #define CHECK(key, asc, ascq) { SCSI_CHECK_CONDITION, key, asc, ascq, DSM_TRANSPORT_DELIVERED }
@@ -100,7 +100,7 @@ static void fill_event(const struct answer *answer, struct dsm_probe_event *even
 	};
 }
 
-/* A simple command takes what would be in the way, and only that. Returns how many answers it had. */
+/* TEST UNIT READY consumes only unit attentions. Returns the number of responses consumed. */
 static unsigned int answer_ready(const struct answer *next, struct dsm_probe_event *event)
 {
 	const struct answer good = GOOD;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Command blocks, byte for byte, and LUN numbers. */
+/* CDB encoding, byte for byte, and LUN number conversion. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +18,7 @@ struct row {
 	uint8_t bytes[SCSI_CDB_SIZE];
 };
 
-/* In the order in which build() builds them. */
+/* The order must match the cases in build(). */
 static const struct row rows[] = {
 	{ "READ (16)", 16, { 0x88, 0, 0x01, 0x02, 0x03, 0x04, 0x05, 0x06, 0x07, 0x08, 0, 0, 1, 0 } },
 	{ "READ (16) with FUA", 16, { 0x88, 8, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 8 } },
@@ -126,13 +126,13 @@ static void check_luns(void **state)
 		{ 0x4100000000000000, 0, 256 },
 		{ 0x7fff000000000000, 0, 16383 },
 		{ 0x4001000000000000, 0, 1 },         /* flat addressing of a small number */
-		{ 0x0100000000000000, 0, 256 },       /* LIO's form: no method, two bytes */
+		{ 0x0100000000000000, 0, 256 }, /* LIO's format: two bytes, no address method */
 		{ 0x012c000000000000, 0, 300 },
 		{ 0xd200000500000000, 0, 5 },         /* extended flat space */
 		{ 0xd201000000000000, 0, 65536 },
 		{ 0xd201000000000001, -EINVAL, 0 },
 		{ 0x0001000100000000, -EINVAL, 0 },   /* two levels */
-		{ 0xc101000000000000, -EINVAL, 0 },   /* REPORT LUNS well-known unit */
+		{ 0xc101000000000000, -EINVAL, 0 },   /* REPORT LUNS well-known LUN */
 		{ 0x8001000000000000, -EINVAL, 0 },   /* logical unit addressing */
 	};
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How often a command is repeated: a command that always ends the same way, in virtual time. */
+/* Retry limits and delays for a command that always has the same outcome, in virtual time. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,7 +19,7 @@ struct row {
 	unsigned int other_paths;
 	uint64_t deadline_ms; /* 0: none */
 	bool can_check_resv;
-	/* what came of it */
+	/* expected results */
 	enum dsm_step_kind end;
 	int error;
 	unsigned int same, other, failed, held;
@@ -112,7 +112,7 @@ static const struct adjusted_row {
 
 static void play(const struct row *row, struct dsm_retries retries)
 {
-	const uint64_t begin_ms = 0xffffff00; /* the low half wraps on the way */
+	const uint64_t begin_ms = 0xffffff00; /* the low 32 bits wrap during the test */
 	struct dsm_attempts attempts = { 0 };
 	struct dsm_choices choices = {
 		.now_ms = begin_ms,
@@ -155,7 +155,7 @@ static void check_adjusted_row(void **state)
 	play(&adjusted->row, adjusted->retries);
 }
 
-/* An attention that was counted would end I/O for a piece of news. */
+/* If retry-count applied to unit attentions, a mere notification could fail I/O. */
 static void check_no_attention_is_counted(void **state)
 {
 	const struct dsm_rule *rule;
@@ -165,7 +165,7 @@ static void check_no_attention_is_counted(void **state)
 			assert_true(rule->events & DSM_EVENT_ATTENTION);
 }
 
-/* A unit that changes its story starts the count anew, but not for ever. */
+/* A different error resets the retry count, but the total number of attempts is limited. */
 static void check_alternating(void **state)
 {
 	const struct dsm_outcome outcomes[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which units are taken, which map they join, what changed about them. */
+/* Claim rules, assignment of paths to maps, and detection of LUN changes. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,7 +46,7 @@ static void check_changes(void **state)
 	b = a;
 	b.geometry.block_bytes = 4096;
 	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_BLOCK_SIZE);
-	memset(&b.geometry, 0, sizeof(b.geometry)); /* a standby port says nothing */
+	memset(&b.geometry, 0, sizeof(b.geometry)); /* a standby port reports no geometry */
 	assert_int_equal(dsm_unit_compare(&a, &b), 0);
 	b = a;
 	b.geometry.physical_block_bytes = 4096;
@@ -74,7 +74,7 @@ static void check_join(void **state)
 
 	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_MEMBER);
 	candidate.read_only = true;
-	strcpy(candidate.product.revision, "9"); /* firmware is updated controller by controller */
+	strcpy(candidate.product.revision, "9"); /* firmware is updated one controller at a time */
 	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_MEMBER);
 	assert_int_equal(fault.code, 0);
 	candidate.geometry.capacity_blocks = 2000;
@@ -110,13 +110,13 @@ static void check_weak(void **state)
 	assert_int_equal(dsm_group_found(&none, &fault), -ENODATA);
 }
 
-/* ---- paths of another storage ---- */
+/* ---- paths to another array ---- */
 
 #define UNIT "\x01\x03\0"
 
 struct neighbour {
 	const char *name;
-	const char *designator; /* the only one; NULL: none */
+	const char *designator; /* the only designator; NULL: none */
 	size_t length;
 	enum dsm_join verdict;
 };
@@ -174,7 +174,10 @@ static void check_neighbour(void **state)
 	candidate = map;
 	assert_int_equal(map.identity.worldwide, row->verdict == DSM_JOIN_MEMBER);
 	assert_int_equal(dsm_group_join_elsewhere(&map, &candidate, &fault), row->verdict);
-	/* What differs is no lookalike; what has a worldwide name and differs is in no map. */
+	/*
+	 * With another capacity, a non-unique WWID means a different LUN, and a unique one is
+	 * refused.
+	 */
 	candidate.geometry.capacity_blocks++;
 	assert_int_equal(dsm_group_join_elsewhere(&map, &candidate, &fault),
 			 row->verdict == DSM_JOIN_MEMBER ? DSM_JOIN_REFUSED : DSM_JOIN_OTHER);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who a unit is, as text; and which two are one. */
+/* WWID formatting, and comparison of the device identifiers of two LUNs. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -233,7 +233,7 @@ static void check_captured(void **state)
 	}
 }
 
-/* More than we keep: the rest is left out, and said to be. */
+/* Designators beyond the limits are dropped, and ->incomplete reports it. */
 static void check_full(void **state)
 {
 	uint8_t page[2048] = { 0, 0x83 };
@@ -263,7 +263,7 @@ static void check_full(void **state)
 	assert_int_equal(strlen(identity.wwid), 1 + 255);
 }
 
-/* Another volume at the same LUN may differ in its serial number alone, or not be there. */
+/* A volume that replaced the LUN may differ only in its serial number, or the LUN may be gone. */
 static void check_still(void **state)
 {
 	uint8_t page_83[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Do two paths lead to one unit? Played against units that keep reservations as real ones do. */
+/* Probe key check that two paths reach the same LUN, against simulations of real targets. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,9 +24,9 @@
 
 static const uint32_t kinds[] = { 0, SIM_TGT, SIM_LIO, SIM_LIO | SIM_NO_METADATA, SIM_NO_FULL_STATUS };
 
-/** A host that has one path to a unit, and a new one to the same or another. */
+/** A host with a known path to one LUN, and a new path to the same or another LUN. */
 struct host {
-	struct sim_unit *unit, *other; /* behind the known path, and behind the new one */
+	struct sim_unit *unit, *other; /* LUNs of the known path and of the new path */
 	struct sim_port ports[2];
 	uint32_t logins[2];
 	struct dsm_mark mark;
@@ -74,7 +74,7 @@ static bool goes_on(const struct host *host)
 	return host->action == DSM_PROBE_SEND || host->action == DSM_PROBE_SLEEP;
 }
 
-/* Marks reserve nothing, and take no key of others away. */
+/* The check must never reserve, and may preempt only probe keys. */
 static void check_harmless(const struct dsm_reservation_command *command)
 {
 	const enum scsi_pr_out action = (enum scsi_pr_out)(command->cdb[1] & 0x1f);
@@ -86,7 +86,7 @@ static void check_harmless(const struct dsm_reservation_command *command)
 		assert_true(reservation_key_is_mark(get_be64(command->data_out + 8)));
 }
 
-/* Returns the answer's place in time: the unit has carried the command out. */
+/* Execute the pending command on the LUN, and store its response in ->event. */
 static void execute(struct host *host)
 {
 	const struct dsm_reservation_command *command = &host->mark.command;
@@ -193,10 +193,10 @@ static void a_unit_without_reservations_cannot_tell(void **state)
 static void register_key(struct sim_unit *unit, uint32_t login, uint64_t key)
 {
 	while (sim_unit_change(unit, login, SCSI_PR_REGISTER, SCSI_PR_TYPE_NONE, 0, key) >> 16 == 6)
-		; /* the attention of a new login */
+		; /* unit attention of the new login */
 }
 
-/* Whichever of the two they are on. */
+/* The peer's key may be on either LUN. */
 static void nothing_is_registered_beside_others(void **state)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 1, 1 };
@@ -214,7 +214,7 @@ static void nothing_is_registered_beside_others(void **state)
 	}
 }
 
-/* ---- where this node has a key ---- */
+/* ---- this node already has a key ---- */
 
 static void its_own_key_is_enough(void **state)
 {
@@ -231,7 +231,7 @@ static void its_own_key_is_enough(void **state)
 	}
 }
 
-/* This node has used the other unit once, and has left its key there. */
+/* This node used the other LUN earlier and left its key there. */
 static void an_old_key_on_a_twin_is_not(void **state)
 {
 	struct sim_unit unit, twin;
@@ -246,7 +246,7 @@ static void an_old_key_on_a_twin_is_not(void **state)
 	assert_int_equal(sim_unit_count(&twin, KEY_A), 1);
 }
 
-/* This node has just begun to join: the known path comes next. */
+/* This node has just started to join, and has not registered the known path yet. */
 static void a_key_of_another_path_says_nothing(void **state)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:a", 3, 3 };
@@ -273,9 +273,9 @@ static void who_names_no_ports_cannot_tell_its_own_key(void **state)
 	assert_int_equal(unit.generation, 1);
 }
 
-/* ---- what does not come to its end ---- */
+/* ---- interrupted checks ---- */
 
-/* The daemon ends after @commands; false: it was done by then. */
+/* Stop the daemon after @commands. Returns false if the check had already finished. */
 static bool cut_off(struct host *host, unsigned int commands)
 {
 	begin(host, HOST_A, 0);
@@ -308,7 +308,7 @@ static void a_mark_that_stayed_behind_is_removed(void **state)
 	assert_true(ghosts > 0);
 }
 
-/* It was left there when that was the new path: it does not speak for a twin. */
+/* The probe key remains from when the known path was new. It must not verify a different LUN. */
 static void an_old_mark_proves_nothing(void **state)
 {
 	struct sim_unit unit, twin;
@@ -321,7 +321,7 @@ static void an_old_mark_proves_nothing(void **state)
 	assert_int_equal(run(&host, HOST_A, 0), -EXDEV);
 }
 
-/* The known path ends while the mark is there. */
+/* The known path fails while the probe key is registered. */
 static void the_mark_goes_also_when_nobody_can_look(void **state)
 {
 	struct sim_unit unit;
@@ -346,7 +346,7 @@ static void the_mark_goes_also_when_nobody_can_look(void **state)
 
 /* ---- several hosts ---- */
 
-/* In each order in which their commands can come, as far as the first 14 go. */
+/* Try every interleaving of the first 14 steps. */
 static void two_hosts_at_once_both_succeed(void **state)
 {
 	struct sim_unit unit;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Stories of a path, step by step: event in, state and things to do out, in virtual time. */
+/*
+ * Path state machine: each step feeds an event and checks the state and actions, in virtual time.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +16,7 @@
 #include "pathd/dsm-path.h"
 #include "pathd/scsi-cdb.h"
 
-/* What a step feeds; the numbers choose among samples. */
+/* The event of a step. Its parameter is step.number. */
 enum feed {
 	NEXUS_UP,     /* number: nexus */
 	NEXUS_DOWN,
@@ -22,21 +24,21 @@ enum feed {
 	PROBE_FAILED, /* number: errno */
 	CHECK_GOOD,
 	CHECK,        /* number: SENSE() */
-	CHECK_OTHER,  /* the unit did not say that it is the same */
+	CHECK_OTHER,  /* the check did not confirm the same LUN */
 	ASK,
 	VERDICT,      /* number: SENSE() */
 	VERDICT_LOST, /* a command lost with its connection */
 	VERDICT_TIMEOUT,
-	VERDICT_KERNEL, /* the kernel failed the path and says no more */
+	VERDICT_KERNEL, /* the kernel failed the path without details */
 	ALUA,         /* number: state */
-	HINT,         /* number: 1: before any I/O */
+	HINT,         /* number: 1 to verify before any further I/O */
 	ADMIN_FAIL,
 	ADMIN_REINSTATE,
 	OTHERS,       /* number: other usable paths from now on */
 	TICK,
-	TICK_AT_WAKE, /* number: milliseconds that the wake-up must be away */
+	TICK_AT_WAKE, /* number: expected milliseconds until ->wake_ms */
 	REMOVE,
-	OLD_ANSWER,   /* PROBE_DONE of nexus number */
+	OLD_ANSWER,   /* PROBE_DONE for an old nexus; number: that nexus */
 };
 
 enum sample {
@@ -47,7 +49,7 @@ enum sample {
 	UNIT_OTHER,
 	UNIT_4K,
 	UNIT_UNAVAILABLE,
-	UNIT_SILENT_STANDBY, /* does not tell its size */
+	UNIT_SILENT_STANDBY, /* does not report its capacity */
 };
 
 #define SENSE(key, asc, ascq) ((key) << 16 | (asc) << 8 | (ascq))
@@ -72,11 +74,11 @@ struct row {
 #define S(what) DSM_PATH_##what
 #define Y(what) DSM_PATH_REASON_##what
 
-/* A calm start: nexus 1 up, probed, admitted. */
+/* A normal start: nexus 1 connects, is probed and is enabled. */
 #define START                                                                               \
 	{ 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },                  \
 	{ 5, PROBE_DONE, UNIT, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) }
-/* One flap: the connection goes and comes, ten seconds. */
+/* One flap in ten seconds: the connection fails and recovers. */
 #define FLAP(back_todo, back_state, back_reason)                                            \
 	{ 5000, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },            \
 	{ 5000, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },               \
@@ -482,7 +484,9 @@ static void check_row(void **state)
 			fail_msg("step %zu: to do %#x (not %#x), state %s: %s", i, todo, step->todo,
 				 dsm_path_state_name(story.path.state),
 				 dsm_path_reason_text(story.path.reason));
-		/* The table is told of every change, and of nothing else. */
+		/*
+		 * ADMIT and WITHDRAW are returned exactly when the path enters or leaves service.
+		 */
 		assert_int_equal(!served && dsm_path_in_service(&story.path),
 				 (todo & DO(ADMIT)) != 0);
 		assert_int_equal(served && !dsm_path_in_service(&story.path),
@@ -492,7 +496,7 @@ static void check_row(void **state)
 	}
 }
 
-/* Errors that count hold the path back, but not when it is the last, and not when they are rare. */
+/* Frequent path errors make the path marginal, but rare ones do not. */
 static void check_error_rate(void **state)
 {
 	const struct step error = { 10, VERDICT, SENSE(0xb, 0x4b, 0), 0, 0, 0 };
@@ -516,7 +520,7 @@ static void check_error_rate(void **state)
 	assert_int_equal(slow.path.state, S(USABLE));
 }
 
-/* Standby ports may keep the size to themselves; the path does not forget it. */
+/* If a standby port does not report the capacity, the path keeps the known value. */
 static void check_silent_standby(void **state)
 {
 	const struct step start[] = { START };
@@ -535,7 +539,7 @@ static void check_silent_standby(void **state)
 	assert_false(dsm_path_carries_io(&story.path));
 }
 
-/* The check of a path that works has time; that of a failed one has not. */
+/* The check of a working path may be delayed slightly, but that of a failed path may not. */
 static void check_slack(void **state)
 {
 	const struct step start[] = { START };
@@ -573,7 +577,7 @@ static void check_retime(void **state)
 	config.verify = true;
 	dsm_path_retime(&story.path, story.now_ms);
 	assert_int_equal(story.path.wake_ms, story.now_ms + 5000);
-	dsm_path_retime(&story.path, story.now_ms + 1000); /* reloads do not put a test off */
+	dsm_path_retime(&story.path, story.now_ms + 1000); /* a reload must not postpone a check */
 	assert_int_equal(story.path.wake_ms, story.now_ms + 5000);
 	config.verify_period_ms = 700;
 	dsm_path_retime(&story.path, story.now_ms);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Bring-up against targets that answer from captures, with faults put in front: an answer per
- * command, in virtual time.
+ * Path initialization against targets that replay captured responses, with injected errors, in
+ * virtual time.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -22,7 +22,7 @@
 
 struct answer {
 	uint8_t opcode;
-	uint8_t page;  /* VPD page, 0: none; service action of MAINTENANCE IN */
+	uint8_t page;  /* VPD page (0xff: standard INQUIRY), or MAINTENANCE IN service action */
 	const uint8_t *data;
 	size_t length;
 };
@@ -30,7 +30,7 @@ struct answer {
 #define ANSWER(opcode, page, array) { opcode, page, array, sizeof(array) }
 #define VPD(page, array) ANSWER(SCSI_INQUIRY, page, array)
 
-/* What is not listed is refused with 5/20/00. TEST UNIT READY is always answered. */
+/* Unlisted commands fail with 5/20/00, except TEST UNIT READY and START STOP UNIT. */
 static const struct answer tgt[] = {
 	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	VPD(0x00, tgt_vpd_00),
@@ -83,7 +83,7 @@ static const struct answer lio[] = {
 	ANSWER(SCSI_MAINTENANCE_IN, 0x2a, lio_rtpg_extended),
 	{ 0 },
 };
-/* One that knows only the short form of RTPG. */
+/* A target that supports only the short RTPG format. */
 static const struct answer lio_short[] = {
 	ANSWER(SCSI_INQUIRY, 0xff, lio_inquiry),
 	VPD(0x00, lio_vpd_00),
@@ -94,7 +94,7 @@ static const struct answer lio_short[] = {
 	ANSWER(SCSI_MAINTENANCE_IN, 0x0a, lio_rtpg),
 	{ 0 },
 };
-/* From before page B2h: LBPME and a limit in page B0h mean UNMAP. */
+/* A target that predates page B2h: LBPME and a limit in page B0h imply UNMAP. */
 static const struct answer old_thin[] = {
 	ANSWER(SCSI_INQUIRY, 0xff, lio_inquiry),
 	VPD(0x00, istgt_vpd_00),
@@ -106,13 +106,13 @@ static const struct answer old_thin[] = {
 	ANSWER(SCSI_MODE_SENSE_6, 0, lio_mode_6),
 	{ 0 },
 };
-/* As little as a SCSI-2 disk has. */
+/* A minimal SCSI-2 disk. */
 static const struct answer bare[] = {
 	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	ANSWER(SCSI_READ_CAPACITY_10, 0, tgt_capacity_10),
 	{ 0 },
 };
-/* One that answers standard INQUIRY to every page. */
+/* A target that returns standard INQUIRY data for every VPD page. */
 static const struct answer deaf[] = {
 	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	VPD(0x00, tgt_inquiry),
@@ -123,13 +123,13 @@ static const struct answer deaf[] = {
 	ANSWER(SCSI_MODE_SENSE_6, 0, tgt_capacity_10),
 	{ 0 },
 };
-/* One that answers nothing to everything. */
+/* A target that returns no data for INQUIRY. */
 static const struct answer mute[] = {
 	{ SCSI_INQUIRY, 0xff, NULL, 0 },
 	{ 0 },
 };
 
-/* A fault: the first @times commands with @opcode (0xff: every one) end so. */
+/* Error injection: the first @times commands with @opcode (0xff: any) have this outcome. */
 struct trouble {
 	uint8_t opcode;
 	unsigned int times;
@@ -190,7 +190,7 @@ struct run {
 	struct fault fault;
 };
 
-/* Run the probe to its end. */
+/* Run the probe to completion. */
 static int run_probe(struct dsm_probe *probe, struct target *target, struct run *run)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = 1000 };
@@ -225,7 +225,9 @@ static int run_probe(struct dsm_probe *probe, struct target *target, struct run 
 	return action;
 }
 
-/* Volleys as a caller sends them: each of their answers is used when it is asked for, or none. */
+/*
+ * A pipelined batch. Its responses are used in order; at the first mismatch the rest is discarded.
+ */
 struct volley {
 	struct dsm_probe_command commands[16];
 	struct target answers[16];
@@ -257,7 +259,7 @@ static const struct target *ask(struct volley *volley, const struct dsm_probe *p
 	return &volley->answers[volley->next++];
 }
 
-/* Returns how the probe ended; @volleys: how many it took. */
+/* Run the probe with pipelining and return its result. @batches receives the number of batches. */
 static int run_ahead(struct dsm_probe *probe, struct target *target, unsigned int *volleys)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = 1000 };
@@ -292,7 +294,7 @@ struct row {
 	struct target target;
 	int result;
 	unsigned int commands;
-	const char *text; /* wwid, or the fault */
+	const char *text; /* WWID, or the error text */
 	uint64_t capacity_blocks;
 	uint32_t block_bytes;
 	enum dsm_alua_state state;
@@ -441,7 +443,7 @@ static void check_volleys(void **state)
 	dsm_probe_init(&probe, NULL);
 	assert_int_equal(run_ahead(&probe, &fresh, &volleys), DSM_PROBE_DONE);
 	assert_int_equal(volleys, 3);
-	/* From then on one after the other: without the first, which was answered. */
+	/* After TASK SET FULL, all commands except the completed first one are sent singly. */
 	dsm_probe_init(&probe, NULL);
 	assert_int_equal(run_ahead(&probe, &narrow, &volleys), DSM_PROBE_DONE);
 	assert_int_equal(volleys, 11);
@@ -468,7 +470,7 @@ static void check_limits(void **state)
 	assert_int_equal(probes[2].unit.port.transition_ms, 30000);
 	assert_int_equal(probes[2].unit.port.relative_id, 1);
 	assert_false(probes[3].unit.limits.unmap || probes[3].unit.limits.fua);
-	assert_true(probes[4].unit.limits.write_cache); /* unknown: better flush */
+	assert_true(probes[4].unit.limits.write_cache); /* unknown: flushing is the safe default */
 	assert_int_equal(probes[4].unit.identity.weakness, DSM_IDENTITY_NONE);
 	assert_true(probes[5].unit.limits.unmap && !probes[5].unit.limits.unmap_write_same);
 }
@@ -490,10 +492,10 @@ static void check_start(void **state)
 	dsm_probe_init(&probe, &config);
 	memset(&run, 0, sizeof(run));
 	assert_int_equal(run_probe(&probe, &stuck, &run), -EAGAIN);
-	assert_int_equal(run.commands, 3); /* START is tried once */
+	assert_int_equal(run.commands, 3); /* START STOP UNIT is tried only once */
 }
 
-/* LIO under an exclusive access reservation: the path comes first, then our key, then the size. */
+/* LIO hides the capacity under an exclusive access reservation until the path is registered. */
 static void check_hidden_size(void **state)
 {
 	struct dsm_probe_config config = dsm_probe_defaults;
@@ -510,7 +512,7 @@ static void check_hidden_size(void **state)
 	assert_int_equal(probe.unit.geometry.capacity_blocks, 0);
 }
 
-/* What nobody wants to know costs no command. */
+/* With ->without_limits, the commands that read the limits are not sent. */
 static void check_without_limits(void **state)
 {
 	struct target target = { .answers = lio };
@@ -529,7 +531,7 @@ static void check_without_limits(void **state)
 	assert_true(probe.unit.identity.wwid[0] != '\0');
 }
 
-/* A target that always has another story does not keep us for ever. */
+/* Alternating errors must not keep the probe running indefinitely. */
 static void check_endless(void **state)
 {
 	const struct dsm_outcome stories[] = { SENSE(6, 0x29, 0), SENSE(0xb, 0, 6) };
@@ -550,7 +552,7 @@ static void check_endless(void **state)
 	assert_int_equal(commands, DSM_PROBE_COMMANDS_MAX);
 }
 
-/* Late answers and ticks in any state do nothing. */
+/* Unexpected responses and ticks are ignored. */
 static void check_strays(void **state)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_RESULT };
@@ -607,7 +609,7 @@ static void check_scan(void **state)
 	assert_true(scan.count == 1 && scan.luns[0] == 0);
 	assert_int_equal(scan_once(&scan, &good, tgt_luns, 7, &fault), -EPROTO);
 	assert_int_equal(scan_once(&scan, &lost, NULL, 0, &fault), -ENOTCONN);
-	/* The same LUN again and again, a well-known unit, and more than we have asked for. */
+	/* Duplicate LUNs, a well-known LUN, and a list longer than the allocation length. */
 	put_be32(many, 8 * 10000);
 	for (size_t i = 0; i < DSM_SCAN_LUNS_FEW; i++)
 		put_be16(many + 8 + 8 * i, i == 3 ? 0xc101 : (uint16_t)(i % 10));
@@ -617,12 +619,13 @@ static void check_scan(void **state)
 	assert_int_equal(scan.total, 10000);
 }
 
-/* All forms in which a target may tell its LUNs; it is asked in the form that came first. */
+/* All LUN encodings that a target may report. Of two for one number, the first is used. */
 static void check_scan_forms(void **state)
 {
 	static const uint64_t told[] = {
 		0x0001000000000000, 0x00ff000000000000, 0x0100000000000000, 0x412c000000000000,
-		0x4001000000000000, 0x4100000000000000, /* the first and the third again */
+		/* the first and the third, encoded differently */
+		0x4001000000000000, 0x4100000000000000,
 		0xd201000000000000, 0x8001000000000000, 0x0001000100000000, 0xc101000000000000,
 	};
 	static const uint64_t taken[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which family a unit is of, by whatever tells it. */
+/* Detection of target quirks from the device identifiers and the INQUIRY vendor. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

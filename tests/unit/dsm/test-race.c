@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Two nodes that fence each other over several units: each unit is a rig of its own, and their times
- * go in step.
+ * Two nodes fence each other on several LUNs. Each LUN has a separate fixture, and all clocks
+ * advance together.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -15,25 +15,25 @@
 #define RACES 400
 #define RACE_MS 30000
 
-/** What a node has to do with a unit. */
+/** How a node uses a LUN. */
 enum use {
 	NONE,
-	ONCE, /* its key is still there, and nothing else */
-	AWAY, /* it uses the unit, but no path is up */
+	ONCE, /* only its key remains from earlier use */
+	AWAY, /* it uses the LUN, but all paths are down */
 	USES,
 };
 
 struct cluster {
-	struct rig *units[UNITS]; /* in the order that both nodes have */
+	struct rig *units[UNITS]; /* in the same order on both nodes */
 	enum use uses[UNITS][2];
 	uint64_t random;
 	uint64_t now_ms;
-	uint64_t begun_ms[2]; /* the node's fence; 0: not yet */
+	uint64_t begun_ms[2]; /* start of each node's fence; 0: not started */
 	uint64_t gone_ms[UNITS][2];
 	bool lost[2];
 };
 
-/* An answer takes up to 80 ms. */
+/* Use only short delays: a response takes at most 80 ms. */
 static uint32_t choose_quick(void *owner, uint32_t count)
 {
 	uint64_t *state = owner;
@@ -42,7 +42,7 @@ static uint32_t choose_quick(void *owner, uint32_t count)
 	return (uint32_t)(*state >> 33) % MIN_OF(count, 6U);
 }
 
-/* ---- a fence as the manager orders it ---- */
+/* ---- a multi-LUN fence, sequenced as the manager does it ---- */
 
 static bool takes_part(const struct cluster *cluster, size_t unit, enum node node)
 {
@@ -113,7 +113,7 @@ static void run(struct cluster *cluster, uint64_t ms)
 	}
 }
 
-/* ---- what comes of it ---- */
+/* ---- outcome of a mutual fence ---- */
 
 static void set_uses(struct cluster *cluster, uint32_t quirks)
 {
@@ -139,7 +139,7 @@ static void set_uses(struct cluster *cluster, uint32_t quirks)
 	}
 }
 
-/* Both fence, @late_ms one after the other. */
+/* Both nodes fence each other, the second starting @late_ms after the first. */
 static void race(struct cluster *cluster, enum node first, uint32_t late_ms)
 {
 	begin_fence(cluster, first);
@@ -148,7 +148,7 @@ static void race(struct cluster *cluster, enum node first, uint32_t late_ms)
 	run(cluster, RACE_MS);
 }
 
-/* Of the units that both use, one has all and the other none. */
+/* One node must keep all shared LUNs, and the other none. */
 static void check_one_winner(const struct cluster *cluster)
 {
 	size_t won[2] = { 0 }, shared = 0;
@@ -213,7 +213,7 @@ static void who_misses_a_unit_fences_on_the_others(void **state)
 		assert_int_equal(rig_registrations(cluster->units[i], B), i == 0 ? 2 : 0);
 }
 
-/* ---- whose turn it is ---- */
+/* ---- choosing the next LUN ---- */
 
 #define LOOKS DSM_RESERVATION_TURN_LOOKS
 #define WAITS DSM_RESERVATION_TURN_WAITS
@@ -253,7 +253,7 @@ static void check_row(void **state)
 	assert_int_equal(dsm_race_next(row->units, 3, row->waited_ms, row->won), row->next);
 }
 
-/* ---- who wins when units are missing ---- */
+/* ---- deciding the winner if LUNs are missing ---- */
 
 #define SHARED 6
 
@@ -269,7 +269,7 @@ static struct dsm_race_result count_units(unsigned int seen)
 	return result;
 }
 
-/* Whatever each of them may do without. One that both see decides by itself. */
+/* This must hold for any set of missing LUNs. If both nodes reach a LUN, that LUN decides. */
 static void two_that_see_no_common_unit_never_both_win(void **state)
 {
 	size_t won = 0;
@@ -285,7 +285,7 @@ static void two_that_see_no_common_unit_never_both_win(void **state)
 				assert_false(dsm_race_decides(&one) && dsm_race_decides(&two));
 		}
 	}
-	assert_int_equal(won, 1U << (SHARED - 1)); /* of two halves always one */
+	assert_int_equal(won, 1U << (SHARED - 1)); /* exactly one of two complementary sets wins */
 }
 
 static int make_cluster(void **state)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Short scenes in every order that their commands and answers can take: each choice is made both
- * ways, one after the other, up to a depth. What must hold is in reservation-rig.c.
+ * Run short scenarios in every interleaving of their commands and responses. Each choice is
+ * explored with two alternatives, up to a fixed depth. The invariants are in reservation-oracle.c.
  */
 #include <errno.h>
 
@@ -9,9 +9,11 @@
 
 #include "scenario.h"
 
-#define DEPTH 13 /* choices: 2^13 runs of each scene and unit at most */
+#define DEPTH 13 /* choices: at most 2^13 runs per scenario and target */
 
-/* Which way was taken at each choice; the last that has another way left is next. */
+/*
+ * Depth-first search state. The next run changes the last choice that has an untried alternative.
+ */
 struct explorer {
 	uint8_t taken[DEPTH];
 	uint8_t ways[DEPTH];
@@ -27,7 +29,10 @@ static uint32_t choose_next(void *owner, uint32_t count)
 		return 0;
 	explorer->depth++;
 	explorer->ways[at] = 2;
-	/* Of many ways the first and a late one: soon, or after the others. */
+	/*
+	 * Try only the first alternative and a late one: a short delay, or one that reorders
+	 * events.
+	 */
 	return explorer->taken[at] == 0 ? 0 : count / 2 + (count > 2);
 }
 

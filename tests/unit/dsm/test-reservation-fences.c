@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Fencing, and being fenced. The number of a scenario is its own for ever. */
+/* Fencing a node, and being fenced. Scenario numbers are stable and never reused. */
 #include <errno.h>
 
 #include "base/array.h"
@@ -7,7 +7,7 @@
 
 #include "scenario.h"
 
-#define FOREIGN_KEY 0x1122334455660001 /* of another cluster */
+#define FOREIGN_KEY 0x1122334455660001 /* key of another cluster */
 
 static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 
@@ -49,7 +49,7 @@ static void scenario_38_unit_without_abort(void **state)
 		uint32_t quirks;
 		enum dsm_reservation_abort abort;
 		int result;
-		size_t keys; /* of the victim, afterwards */
+		size_t keys; /* remaining keys of the fenced node */
 	} rows[] = {
 		{ SIM_TGT, DSM_RESERVATION_ABORT_RESET, 0, 0 },
 		{ SIM_TGT, DSM_RESERVATION_ABORT_REQUIRE, -EOPNOTSUPP, 2 },
@@ -66,14 +66,14 @@ static void scenario_38_unit_without_abort(void **state)
 	}
 }
 
-/* What the unit has accepted is not on the medium yet, and never gets there after the fence. */
+/* A write that the LUN has accepted must not reach the medium after the fence completes. */
 static void scenario_39_accepted_writes_end(void **state)
 {
 	const struct dsm_reservation_order fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false, false };
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		const uint32_t landed = targets[i] == SIM_LIO; /* it is waited for */
+		const uint32_t landed = targets[i] == SIM_LIO; /* the fence waits for it */
 		struct rig_write *write;
 
 		join_both(rig, targets[i]);
@@ -132,7 +132,7 @@ static void scenario_42_43_fenced_stays_fenced(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* What one path says of its logical unit number is not said of the unit. */
+/* LOGICAL UNIT NOT SUPPORTED on one path does not mean that the LUN lacks reservations. */
 static void a_unit_away_on_one_path_opens_nothing(void **state)
 {
 	const struct rig_plan plan = {
@@ -176,7 +176,7 @@ static void a_reset_takes_another_path(void **state)
 	assert_int_equal(rig->plans[0].times, 0);
 }
 
-/* The others' commands end with a reset: none where PREEMPT AND ABORT has done it. */
+/* A reset aborts the commands of all nodes, so it must not be used if it is not needed. */
 static void no_reset_without_need(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
@@ -190,7 +190,7 @@ static void no_reset_without_need(void **state)
 	}
 }
 
-/* The first command that changes something is its last: whoever ordered it hears that in time. */
+/* The LUN stops responding after the first PERSISTENT RESERVE OUT. The request must time out. */
 static void no_order_waits_for_a_dead_unit(void **state)
 {
 	const struct dsm_reservation_order orders[] = {
@@ -224,7 +224,7 @@ static void no_order_waits_for_a_dead_unit(void **state)
 	}
 }
 
-/* Each hiccup of months before counts no more when the keys were read since. */
+/* A successful READ KEYS resets the count of transient errors. */
 static void hiccups_do_not_add_up(void **state)
 {
 	const struct rig_plan busy = {
@@ -246,7 +246,7 @@ static void hiccups_do_not_add_up(void **state)
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 }
 
-/* Node 2 of the new cluster id has no key, which says nothing of the one that node 2 writes with. */
+/* The node has no key under the new cluster ID, but still writes with its key of the old one. */
 static void no_fence_between_two_cluster_ids(void **state)
 {
 	struct rig *rig = *state;
@@ -256,11 +256,11 @@ static void no_fence_between_two_cluster_ids(void **state)
 	rig_configure(rig, B);
 	pass(rig, SETTLE_MS);
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, 0x1122334455660001), -ENODATA);
-	write_blocks(rig, A, 4); /* each path meets the attention of the reset */
+	write_blocks(rig, A, 4); /* consume the reset's unit attention on each path */
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* Nodes of another cluster on the same unit are none of ours under another name. */
+/* A key of another cluster must not be mistaken for a peer under another cluster ID. */
 static void a_fence_beside_another_cluster(void **state)
 {
 	struct rig *rig = *state;
@@ -271,7 +271,7 @@ static void a_fence_beside_another_cluster(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, 0x1122334455660009), 1);
 }
 
-/* Whoever is a moment earlier: one wins, one is out, and both know it. */
+/* Whichever node is first, exactly one wins, and both nodes report the correct state. */
 static void scenario_44_two_fence_each_other(void **state)
 {
 	const struct dsm_reservation_order orders[] = {
@@ -311,7 +311,7 @@ static void scenario_45_the_fenced_do_not_fence(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_B), 2);
 }
 
-/* No key is no proof where nothing keeps its owner out. */
+/* Without a reservation, a node that has no key can still write. */
 static void scenario_46_no_fence_without_reservation(void **state)
 {
 	struct rig *rig = *state;
@@ -350,7 +350,7 @@ static void scenario_48_fenced_while_all_paths_were_down(void **state)
 	}
 }
 
-/* Repeated, a PREEMPT meets a conflict: the keys tell that it was carried out. */
+/* A repeated PREEMPT returns RESERVATION CONFLICT. READ KEYS shows that the first was executed. */
 static void scenario_50_fence_without_answer(void **state)
 {
 	static const enum rig_fate fates[] = { RIG_REPLY_LOST, RIG_LOST };
@@ -371,9 +371,9 @@ static void scenario_50_fence_without_answer(void **state)
 	}
 }
 
-/* ---- keys that cannot be seen ---- */
+/* ---- unlisted keys ---- */
 
-/* That a key is not listed is no fence: the list has no room for it, or the node is away. */
+/* An unlisted key may still exist: the list may be truncated, or omit logged-out nodes. */
 static void a_key_that_is_not_listed_is_taken(void **state)
 {
 	static const struct {
@@ -398,7 +398,7 @@ static void a_key_that_is_not_listed_is_taken(void **state)
 	}
 }
 
-/* LIO kept it over a restart, and finds it only when its node is back: nobody can fence that one. */
+/* After a restart LIO hides an APTPL key until its node logs in, so it cannot be preempted. */
 static void a_key_that_comes_back_is_not_fenced(void **state)
 {
 	const struct dsm_reservation_order force = { DSM_RESERVATION_FENCE, KEY_A, 0, true, false };
@@ -426,7 +426,7 @@ static void a_key_that_comes_back_is_not_fenced(void **state)
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 }
 
-/* ---- others come and go meanwhile ---- */
+/* ---- concurrent registrations ---- */
 
 static uint32_t log_in(struct rig *rig, const char *initiator)
 {
@@ -439,7 +439,7 @@ static uint32_t log_in(struct rig *rig, const char *initiator)
 	return login;
 }
 
-/* Take a key away, and leave alone what was written with it. */
+/* Remove @key with PREEMPT, which does not abort the writes sent with it. */
 static void take_key(struct rig *rig, uint32_t login, uint64_t own, uint64_t key)
 {
 	for (int i = 0; i < SIM_ATTENTIONS_MAX && sim_unit_count(&rig->unit, key) > 0; i++)
@@ -447,7 +447,7 @@ static void take_key(struct rig *rig, uint32_t login, uint64_t own, uint64_t key
 	assert_int_equal(sim_unit_count(&rig->unit, key), 0);
 }
 
-/* A third node lets the victim's new key go, but not what it has written with it. */
+/* The fenced node registers again and writes. A third node preempts that key without aborting. */
 static void a_fence_ends_what_a_new_key_wrote(void **state)
 {
 	const struct dsm_reservation_order fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false, false };
@@ -478,10 +478,12 @@ static void a_fence_ends_what_a_new_key_wrote(void **state)
 	assert_false(sim_unit_is_writing(&rig->unit));
 }
 
-/* Another program took the victim's keys, and let go on what was written with them; one came late. */
+/*
+ * Another program preempts A's keys without aborting its writes. Then a late REGISTER adds a key.
+ */
 static void a_late_key_is_not_all_that_wrote(void **state)
 {
-	const uint64_t pauses_ms[] = { 0, 30000 }; /* in the second, the keys are read at times */
+	const uint64_t pauses_ms[] = { 0, 30000 }; /* the second pause includes periodic reads */
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(pauses_ms); i++) {
@@ -507,7 +509,7 @@ static void a_late_key_is_not_all_that_wrote(void **state)
 	}
 }
 
-/* A daemon before this one had sent it, and its answer was lost with that one. */
+/* A previous daemon sent the REGISTER, and exited before the response. */
 static void a_key_of_a_former_daemon_lets_nobody_in(void **state)
 {
 	struct rig *rig = *state;
@@ -516,13 +518,13 @@ static void a_key_of_a_former_daemon_lets_nobody_in(void **state)
 	join_both(rig, 0);
 	late = rig->nodes[A].paths[1].nexus;
 	rig_preempt(rig, B, A);
-	while (sim_unit_key(&rig->unit, late) == 0) /* the first hears of that */
+	while (sim_unit_key(&rig->unit, late) == 0) /* the first gets a unit attention */
 		sim_unit_change(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
 	pass(rig, rig->nodes[A].config.check_interval_ms + SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
 }
 
-/* Until a registration is on its way. */
+/* Wait until A has a PERSISTENT RESERVE OUT in flight on @path_id. */
 static void wait_for_register(struct rig *rig, uint32_t path_id)
 {
 	const struct rig_flight *flight = &rig->nodes[A].flight;
@@ -536,7 +538,7 @@ static void wait_for_register(struct rig *rig, uint32_t path_id)
 	fail_msg("path %u is not registered", path_id);
 }
 
-/* Until A asks the unit that. */
+/* Wait until A has sent PERSISTENT RESERVE IN with this service action. */
 static void wait_for_question(struct rig *rig, enum scsi_pr_in question)
 {
 	const struct rig_flight *flight = &rig->nodes[A].flight;
@@ -560,7 +562,7 @@ static void wait_until(struct rig *rig, bool (*does)(const struct rig_node *node
 	fail_msg("A never %s", what);
 }
 
-/* What it has changed before was answered. */
+/* Whether a read is in flight, which implies that the preceding change has completed. */
 static bool reads(const struct rig_node *node)
 {
 	return node->flight.phase == RIG_SENT && node->flight.command.data_out_length == 0;
@@ -577,7 +579,7 @@ static bool stores(const struct rig_node *node)
 	return node->storing;
 }
 
-/* B is in. A has its first key, and has not read the unit since. */
+/* B has joined. A has registered its first key, and has not read the keys since. */
 static void begin_to_join(struct rig *rig)
 {
 	rig_start(rig, 0, 2, 2);
@@ -588,7 +590,7 @@ static void begin_to_join(struct rig *rig)
 	wait_until(rig, reads, "reads the unit again");
 }
 
-/* B takes the keys of A, which does not hear of it. */
+/* Preempt A's keys through B, and discard the unit attentions so that A is not notified. */
 static void fence_quietly(struct rig *rig)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
@@ -608,7 +610,7 @@ static void check_fenced(struct rig *rig)
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 }
 
-/* The unit has so many keys that A's have no room in the list. */
+/* The LUN has so many keys that A's do not fit into the list. */
 static void who_does_not_see_its_key_is_fenced_nevertheless(void **state)
 {
 	const uint64_t key_c = rig_key(2, false);
@@ -618,7 +620,7 @@ static void who_does_not_see_its_key_is_fenced_nevertheless(void **state)
 		join_both(rig, targets[i]);
 		rig->unit.crowd = 2000;
 		pass(rig, 20000);
-		/* Another one's key is taken. */
+		/* Preempting a third node's key must not affect A. */
 		assert_int_equal(sim_unit_change(&rig->unit, log_in(rig, "iqn.third"),
 						 SCSI_PR_REGISTER, 0, 0, key_c), 0);
 		take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
@@ -631,7 +633,10 @@ static void who_does_not_see_its_key_is_fenced_nevertheless(void **state)
 	}
 }
 
-/* The unit names one port for all, and that one is not there: its key is older all the same. */
+/*
+ * The LUN reports one port for the whole initiator. That port is down, but its key is the older
+ * one.
+ */
 static void a_lost_register_beside_an_older_key_is_no_fence(void **state)
 {
 	struct rig *rig = *state;
@@ -650,7 +655,7 @@ static void a_lost_register_beside_an_older_key_is_no_fence(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* The answer to its only register was lost, and then the key was there. */
+/* The response to A's only REGISTER is lost, but A later finds the key. */
 static void a_first_key_that_was_found_counts(void **state)
 {
 	const struct rig_plan lost = {
@@ -678,7 +683,7 @@ static void a_first_key_that_was_found_counts(void **state)
 	check_fenced(rig);
 }
 
-/* The daemon died in its first join. The next one has seen the key, on a path that went down then. */
+/* The daemon crashes during its first join. The next one sees the key, and then that path fails. */
 static void a_key_that_was_seen_in_a_join_is_missed(void **state)
 {
 	struct rig *rig = *state;
@@ -696,8 +701,8 @@ static void a_key_that_was_seen_in_a_join_is_missed(void **state)
 }
 
 /*
- * The next daemon has seen that key through another path, as its own answers nothing, and makes one
- * there as the first is taken.
+ * The restarted daemon sees its key through the second path, because the first returns BUSY. It
+ * registers the second path just as the first key is preempted.
  */
 static void a_new_key_does_not_stand_for_one_that_was_seen(void **state)
 {
@@ -728,8 +733,8 @@ static void a_new_key_does_not_stand_for_one_that_was_seen(void **state)
 }
 
 /*
- * It was there when the keys were read, and not any more when the unit says whose they are. The next one, whose
- * answer is lost, would pass for it.
+ * READ KEYS lists the key, but it is gone by READ FULL STATUS. A second key, whose REGISTER
+ * response is lost, could be mistaken for it.
  */
 static void a_key_that_goes_while_it_is_looked_for_is_missed(void **state)
 {
@@ -753,8 +758,8 @@ static void a_key_that_goes_while_it_is_looked_for_is_missed(void **state)
 }
 
 /*
- * The first key is taken while the next one is on its way, and another path comes up as the unit says
- * whose the key is that it has then.
+ * The first key is preempted while the second REGISTER is in flight. The first path recovers during
+ * the READ FULL STATUS that shows the second key.
  */
 static void a_key_that_lands_after_a_fence_is_not_the_first(void **state)
 {
@@ -787,7 +792,7 @@ static void a_key_that_lands_after_a_fence_is_not_the_first(void **state)
 	check_fenced(rig);
 }
 
-/* A has begun to join, and sees another cluster there. */
+/* A starts to join and finds a key of another cluster. Returns that initiator's login. */
 static uint32_t meet_another_cluster(struct rig *rig)
 {
 	uint32_t other;
@@ -811,7 +816,7 @@ static void give_another_id(struct rig *rig)
 	rig_configure(rig, A);
 }
 
-/* Somebody took its key before it did, and it hears of that as it does so, or not at all. */
+/* A's key is preempted before A unregisters it. A receives the unit attention then, or never. */
 static void another_id_does_not_undo_a_fence(void **state)
 {
 	struct rig *rig = *state;
@@ -820,7 +825,7 @@ static void another_id_does_not_undo_a_fence(void **state)
 		const uint32_t other = meet_another_cluster(rig);
 
 		if (heard) {
-			wait_for_register(rig, 1); /* to take it back */
+			wait_for_register(rig, 1); /* to unregister */
 			take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
 			pass(rig, 2);
 		} else {
@@ -833,7 +838,7 @@ static void another_id_does_not_undo_a_fence(void **state)
 	}
 }
 
-/* The path that has it is down, and there is no room for it in the list. */
+/* The path with the old key is down, and the key does not fit into the list. */
 static void another_id_forgets_no_key(void **state)
 {
 	struct rig *rig = *state;
@@ -858,8 +863,8 @@ static bool has_preempted(const struct rig_node *node)
 }
 
 /*
- * To leave it has preempted its own keys, which the unit takes all, when it is told to come back. The last of them
- * was just made, and @answered.
+ * While leaving, A preempts its own key, which removes all its registrations, and is then asked to
+ * join. Its last REGISTER was just sent, and has completed if @answered.
  */
 static void come_back_while_leaving(struct rig *rig, uint32_t quirks, bool answered)
 {
@@ -878,7 +883,8 @@ static void come_back_while_leaving(struct rig *rig, uint32_t quirks, bool answe
 	wait_for_register(rig, 3);
 	if (answered)
 		wait_until(rig, reads, "reads the unit again");
-	rig->nodes[A].disk_error = -EIO; /* that ends the order, and it leaves when the disk is well again */
+	/* This fails the request. A continues to leave once its disk works again. */
+	rig->nodes[A].disk_error = -EIO;
 	assert_true(rig_order(rig, A, &leave));
 	pass(rig, 10);
 	assert_true(rig->nodes[A].done);
@@ -898,7 +904,7 @@ static void who_comes_back_while_it_leaves_was_not_fenced(void **state)
 	}
 }
 
-/* A key like its own was there, went, and came again: it steps back, and so does the twin. */
+/* Another node with the same ID registers, unregisters and registers again. Both then back off. */
 static void who_steps_back_misses_no_twins_key(void **state)
 {
 	struct rig *rig = *state;
@@ -915,14 +921,14 @@ static void who_steps_back_misses_no_twins_key(void **state)
 	wait_until(rig, reads, "reads the unit again");
 	wait_until(rig, stores, "stores what it sees");
 	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_TWIN);
-	wait_for_register(rig, 1); /* to take its key back */
+	wait_for_register(rig, 1); /* to unregister */
 	wait_until(rig, reads, "reads the unit again");
 	assert_int_equal(sim_unit_change(&rig->unit, twin, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
 	pass(rig, 2 * SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_TWIN);
 }
 
-/* It was joining, and had not heard of the fence when it was told to leave, and that was not stored. */
+/* A is fenced while joining and not notified. Its leave request then fails to store the record. */
 static void who_is_fenced_joining_does_not_come_back_by_a_join(void **state)
 {
 	struct rig *rig = *state;
@@ -957,7 +963,7 @@ static void an_unfence_does_not_undo_a_later_fence(void **state)
 	}
 }
 
-/* Where one key counts for all ports, a path from before says yes for the key of the new one. */
+/* If one registration covers all ports, the new key makes the older path look registered too. */
 static void a_new_key_is_no_witness_for_itself(void **state)
 {
 	struct rig *rig = *state;
@@ -973,7 +979,7 @@ static void a_new_key_is_no_witness_for_itself(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
 }
 
-/* The daemon dies when a new key was made, before it has looked whether that is the only one. */
+/* The daemon crashes after a REGISTER, before it has checked that the older key still exists. */
 static void a_doubt_outlives_the_daemon(void **state)
 {
 	struct rig *rig = *state;
@@ -1016,7 +1022,7 @@ static bool takes_its_key_back(const struct rig_node *node)
 	return names_its_key(node) && node->disk.intent == DSM_RESERVATION_OUT;
 }
 
-/* It was about to make a key when it left; then it was told to come back before its older one was gone. */
+/* A leaves just before a REGISTER, and is asked to join again before its older key is removed. */
 static void no_doubt_is_left_of_a_time_before_it_left(void **state)
 {
 	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
@@ -1051,8 +1057,8 @@ static void no_doubt_is_left_of_a_time_before_it_left(void **state)
 }
 
 /*
- * A doubt that is left on the disk would be resolved behind a crowd of keys by taking back our own, and
- * the reservation would go with the holder's.
+ * With a truncated key list, A would resolve a stale unconfirmed registration in its record by
+ * unregistering. That would release the reservation if A is the holder.
  */
 static void no_doubt_is_left_of_a_path_that_went_down(void **state)
 {
@@ -1080,13 +1086,13 @@ static void no_doubt_is_left_of_a_path_that_went_down(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* What a lost session had sent goes to the unit, which has not heard of the loss. */
+/* Choose that the target misses the disconnect, so that it executes the lost session's command. */
 static uint32_t choose_unheard(void *owner, uint32_t count)
 {
 	bool *sent = owner;
 	const bool unheard = *sent && count == 2;
 
-	*sent = count > 1000 || (*sent && !unheard); /* it was asked how long that takes */
+	*sent = count > 1000 || (*sent && !unheard); /* count > 1000: the delay of a late command */
 	return unheard;
 }
 
@@ -1120,7 +1126,7 @@ static void a_late_register_lets_nobody_in(void **state)
 	}
 }
 
-/* Its first key was taken, and the second one made after that, which it does not know. */
+/* A's first key is preempted before its second REGISTER is executed, whose response is lost. */
 static void a_register_without_answer_is_no_older_key(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
@@ -1160,7 +1166,7 @@ static void a_register_without_answer_is_no_older_key(void **state)
 	}
 }
 
-/* A's first key is taken, then its second one lands, whose answer is lost; both paths go down. */
+/* Preempt A's first key, execute its second REGISTER without a response, and fail both paths. */
 static void take_the_first_of_two_keys(struct rig *rig, uint32_t quirks)
 {
 	const struct rig_plan busy = {
@@ -1188,7 +1194,7 @@ static void take_the_first_of_two_keys(struct rig *rig, uint32_t quirks)
 	rig_down(rig, A, 0);
 }
 
-/* The second key does not pass for the first: the path that had that one can be given another. */
+/* The second key is not mistaken for the first, because the first path accepts a new REGISTER. */
 static void a_path_that_can_be_registered_twice_was_robbed(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
@@ -1200,7 +1206,7 @@ static void a_path_that_can_be_registered_twice_was_robbed(void **state)
 	}
 }
 
-/* The path that is left had no key, and cannot tell which of the two is there. */
+/* The remaining path had no key, and cannot determine which of the two keys still exists. */
 static void who_cannot_tell_its_keys_apart_stays_out(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
@@ -1213,8 +1219,9 @@ static void who_cannot_tell_its_keys_apart_stays_out(void **state)
 }
 
 /*
- * Its keys have no room in the list. After a fence another program brings the reservation to a key
- * that it has just made: so that one is not older. The path that was robbed can tell, or is @gone.
+ * A's keys do not fit into the list. After a fence, another program moves the reservation to A's
+ * new key, so holding it does not prove that a key is older. The preempted path can reveal the
+ * fence, unless it is @gone.
  */
 static void move_reservation_to_new_key(struct rig *rig, bool gone)
 {
@@ -1248,7 +1255,9 @@ static void a_reservation_that_others_moved_proves_no_key(void **state)
 	move_reservation_to_new_key(*state, true);
 }
 
-/* The unit restarts, and others have so many keys at once that nobody sees whose are missing. */
+/*
+ * After a restart the LUN immediately has so many keys that the list cannot show which are missing.
+ */
 static void a_restart_behind_a_crowd_lets_nobody_in(void **state)
 {
 	struct rig *rig = *state;
@@ -1264,7 +1273,7 @@ static void a_restart_behind_a_crowd_lets_nobody_in(void **state)
 	check_fenced(rig);
 }
 
-/* At whatever moment: the key that a session of before has left is of a former id. */
+/* Fence at every moment of the join. An old session has left a key of A's previous node ID. */
 static void who_is_fenced_as_it_joins_gives_up(void **state)
 {
 	struct rig *rig = *state;
@@ -1288,8 +1297,8 @@ static void who_is_fenced_as_it_joins_gives_up(void **state)
 }
 
 /*
- * The new key was not made, and somebody else's was taken away: the old one is still there. Not so
- * with tgt, which does not tell them apart.
+ * The REGISTER was not executed, and a third node's key was preempted, so A's old key still exists.
+ * tgt is excluded because it does not report the owners of keys.
  */
 static void a_doubt_is_no_fence(void **state)
 {

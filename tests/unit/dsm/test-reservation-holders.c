@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who holds the reservation, and keys that change. The number of a scenario is its own for ever. */
+/* Reservation holders, handover and rekeying. Scenario numbers are stable and never reused. */
 #include <errno.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 
 /* ---- the reservation ---- */
 
-/* Type 5: one path of one node is the holder. */
+/* Join with type 5, where one path of node A is the holder. */
 static void join_with_holder(struct rig *rig, uint32_t quirks)
 {
 	rig_start(rig, quirks, 2, 2);
@@ -41,7 +41,7 @@ static void scenario_19_release(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
 }
 
-/* Who waited for it is faster than the look whether it is free. */
+/* A waiting initiator reserves the LUN before A has verified the release. */
 static void scenario_19_released_and_taken(void **state)
 {
 	const struct dsm_reservation_order release = { .verb = DSM_RESERVATION_RELEASE };
@@ -55,7 +55,7 @@ static void scenario_19_released_and_taken(void **state)
 	for (uint64_t ms = 0; rig->unit.type != SCSI_PR_TYPE_NONE && ms < ORDER_MS; ms++)
 		pass(rig, 1);
 	assert_false(rig->nodes[A].done);
-	for (int i = 0; i < 2; i++) /* first it hears of the release */
+	for (int i = 0; i < 2; i++) /* the first gets the unit attention of the release */
 		status = sim_unit_change(&rig->unit, other, SCSI_PR_RESERVE,
 					 SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, KEY_B, 0);
 	assert_int_equal(status, 0);
@@ -72,7 +72,7 @@ static void release_after_holder_was_lost(struct rig *rig, uint32_t quirks)
 		    rig->nodes[A].paths[i].port.relative_port)
 			rig_down(rig, A, i);
 	}
-	/* B would reserve it again at once. */
+	/* Otherwise B would reserve the LUN again immediately. */
 	rig->nodes[B].config.reserve = false;
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_LEAVE, 0), 0);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_RELEASE, 0), 0);
@@ -106,7 +106,7 @@ static void scenario_22_all_hold_any_path_releases(void **state)
 	assert_int_equal(rig->unit.type, SCSI_PR_TYPE_NONE);
 }
 
-/* At whatever moment: afterwards every path has its key before it carries I/O. */
+/* Crash at many points. Afterwards every path must be registered before it handles I/O. */
 static void scenario_23_crash_while_the_reservation_moves(void **state)
 {
 	const struct dsm_reservation_order release = { .verb = DSM_RESERVATION_RELEASE };
@@ -128,7 +128,7 @@ static void scenario_23_crash_while_the_reservation_moves(void **state)
 	}
 }
 
-/* Our own other keys go in that moment, too: nobody takes one for the other. */
+/* Moving the reservation also removes A's other keys. A must distinguish that from a fence. */
 static void scenario_24_fenced_while_the_reservation_moves(void **state)
 {
 	const struct dsm_reservation_order release = { .verb = DSM_RESERVATION_RELEASE };
@@ -140,7 +140,7 @@ static void scenario_24_fenced_while_the_reservation_moves(void **state)
 		rig_order(rig, A, &release);
 		pass(rig, ms);
 		if (rig->unit.type == SCSI_PR_TYPE_NONE)
-			break; /* released: nothing keeps A out */
+			break; /* already released, so A cannot be fenced */
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 		bring_up(rig, A);
 		pass(rig, 2 * SETTLE_MS);
@@ -149,7 +149,7 @@ static void scenario_24_fenced_while_the_reservation_moves(void **state)
 	}
 }
 
-/* A unit would answer 5/26/04, or with a conflict: it is not asked. */
+/* The LUN would return 5/26/04 or RESERVATION CONFLICT, so no RELEASE is sent. */
 static void scenario_25_release_of_another_type(void **state)
 {
 	const struct dsm_reservation_order other = {
@@ -186,7 +186,7 @@ static void scenario_27_reservation_comes_back(void **state)
 	assert_int_equal(rig->unit.type, SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS);
 }
 
-/* A third node was fenced; its daemon is dead, and something there goes on writing. */
+/* A third node is fenced. Its daemon has crashed, but an application on it keeps writing. */
 static void scenario_74_the_holder_leaves_no_gap(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -211,13 +211,13 @@ static void scenario_74_the_holder_leaves_no_gap(void **state)
 		assert_int_equal(rig_registrations(rig, A), 0);
 		assert_int_equal(write_blocks(rig, 2, 10), 0);
 		assert_int_equal(write_blocks(rig, B, 10), 10);
-		/* The last one waits for nobody. */
+		/* The last node does not wait for a next holder. */
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_LEAVE, 0), 0);
 		assert_int_equal(rig->unit.registration_count, 0);
 	}
 }
 
-/* Its paths have just come back, and the unit does not tell which of them has the key. */
+/* A's paths have just recovered, and the LUN does not report which of them has the key. */
 static void a_holder_that_was_away_leaves_no_gap(void **state)
 {
 	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
@@ -237,7 +237,7 @@ static void a_holder_that_was_away_leaves_no_gap(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* Before it leaves, the holder brings the reservation to one path; that command is lost. */
+/* Before leaving, the holder moves the reservation to one path. That PREEMPT is lost. */
 static void a_holder_tries_again_and_leaves_no_gap(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -266,8 +266,8 @@ static void a_holder_tries_again_and_leaves_no_gap(void **state)
 }
 
 /*
- * Its key is in the place of a mark that a daemon before it had left. The command that hands the
- * reservation over is lost, and the unit does not tell which path has the key.
+ * A's key has replaced a probe key that a previous daemon left. The command that hands over the
+ * reservation is lost, and the LUN does not report which path has the key.
  */
 static void a_holder_in_the_place_of_a_mark_leaves_no_gap(void **state)
 {
@@ -302,7 +302,7 @@ static void a_holder_in_the_place_of_a_mark_leaves_no_gap(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* It has brought the reservation to one path when a registration of another comes that was lost. */
+/* After A has moved the reservation to one path, a lost REGISTER of the other path is executed. */
 static void a_late_key_ends_no_reservation(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
@@ -319,7 +319,7 @@ static void a_late_key_ends_no_reservation(void **state)
 		for (size_t k = 0; k < 2 && sim_unit_count(&rig->unit, KEY_A) < 2; k++)
 			while (sim_unit_change(&rig->unit, rig->nodes[A].paths[k].nexus,
 					       SCSI_PR_REGISTER, 0, 0, KEY_A) > SIM_CONFLICT)
-				; /* it meets the attention of that first */
+				; /* retry after the unit attention of the PREEMPT */
 		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
 		while (!rig->nodes[A].done) {
 			pass(rig, 1);
@@ -331,8 +331,8 @@ static void a_late_key_ends_no_reservation(void **state)
 }
 
 /*
- * Another node begins to join in that moment. Until it has reserved the unit that is everybody's, as it
- * is between any last one and the next first; a third node that was fenced goes on writing.
+ * B starts to join while A, the last node, leaves. Until B has reserved the LUN, it is unprotected,
+ * as always between the last leave and the first join. A fenced third node keeps writing.
  */
 static void the_last_one_leaves_as_another_joins(void **state)
 {
@@ -348,7 +348,7 @@ static void the_last_one_leaves_as_another_joins(void **state)
 		pass(rig, SETTLE_MS);
 		rig_crash(rig, 2, true);
 		assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, rig_key(2, false)), 0);
-		rig->nodes[A].disk_ms = 50; /* it has read the keys before */
+		rig->nodes[A].disk_ms = 50; /* so that A reads the keys before B registers */
 		assert_true(rig_order(rig, A, &leave));
 		pass(rig, ms);
 		bring_up(rig, B);
@@ -363,7 +363,7 @@ static void the_last_one_leaves_as_another_joins(void **state)
 	}
 }
 
-/* To leave it has preempted its own key. Its other path tells of that when it joins again. */
+/* To leave, A preempts its own key. Its other path reports that unit attention at the next join. */
 static void who_left_was_not_fenced(void **state)
 {
 	const struct rig_plan unknown = {
@@ -383,7 +383,7 @@ static void who_left_was_not_fenced(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* At whatever moment its only path goes while it leaves, it can come back. */
+/* Fail A's only path at every moment of the leave. A must be able to join again. */
 static void who_left_halfway_comes_back(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -397,7 +397,7 @@ static void who_left_halfway_comes_back(void **state)
 			bring_up(rig, node);
 			pass(rig, SETTLE_MS);
 		}
-		rig_crash(rig, B, true); /* there is no heir */
+		rig_crash(rig, B, true); /* no node can become the next holder */
 		assert_true(rig_order(rig, A, &leave));
 		pass(rig, ms);
 		rig_down(rig, A, 0);
@@ -410,7 +410,7 @@ static void who_left_halfway_comes_back(void **state)
 	}
 }
 
-/* Its daemon dies at whatever moment, and something there goes on writing. */
+/* Crash A's daemon at every moment of the leave. Its sessions remain and could still write. */
 static void who_dies_leaving_can_be_fenced(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -435,7 +435,7 @@ static void who_dies_leaving_can_be_fenced(void **state)
 	}
 }
 
-/* It is the only one, and its daemon dies at whatever moment: the next one goes on. */
+/* A is the only node. Crash its daemon at every moment: the next daemon must finish the leave. */
 static void who_dies_leaving_leaves_nothing_behind(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
@@ -461,8 +461,9 @@ static void who_dies_leaving_leaves_nothing_behind(void **state)
 }
 
 /*
- * Its keys have no room in the list, and the unit names nobody. The daemon dies just after it has
- * registered another path: to take that key back could take the holder's, and the reservation with it.
+ * A's keys do not fit into the list, and the LUN has no READ FULL STATUS. The daemon crashes just
+ * after registering another path. Unregistering that key could remove the holder's registration,
+ * and release the reservation.
  */
 static void a_doubt_in_a_crowd_ends_no_reservation(void **state)
 {
@@ -487,8 +488,8 @@ static void a_doubt_in_a_crowd_ends_no_reservation(void **state)
 }
 
 /*
- * Its keys have no room in the list, and the path of the holder goes as another is registered and
- * a third node is fenced. The reservation tells that nobody took the older key.
+ * A's keys do not fit into the list. The holder's path fails while another path is registered and a
+ * third node is fenced. The reservation shows that A's older key was not preempted.
  */
 static void a_holder_in_a_crowd_is_not_fenced(void **state)
 {
@@ -520,7 +521,7 @@ static void a_holder_in_a_crowd_is_not_fenced(void **state)
 	}
 }
 
-/* The other node looks only once a minute: until then nobody can write who is not registered. */
+/* B checks only once a minute. Until it takes over, unregistered initiators must not write. */
 static void a_late_heir_finds_the_reservation(void **state)
 {
 	struct rig *rig = *state;
@@ -535,7 +536,7 @@ static void a_late_heir_finds_the_reservation(void **state)
 	assert_int_equal(rig->unit.registration_count, sim_unit_count(&rig->unit, KEY_B));
 }
 
-/* Its keys and the other node's have no room in the list. */
+/* The keys of both nodes do not fit into the list. */
 static void a_holder_leaves_a_crowd_reserved(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_FULL_STATUS };
@@ -553,7 +554,7 @@ static void a_holder_leaves_a_crowd_reserved(void **state)
 	}
 }
 
-/* A new daemon has just seen that the holder's path has some key, and not yet whose, when it is to leave. */
+/* A restarted daemon must leave when it knows that the holder's path has a key, but not which. */
 static void a_holder_that_is_not_sure_leaves_no_gap(void **state)
 {
 	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
@@ -578,8 +579,8 @@ static void a_holder_that_is_not_sure_leaves_no_gap(void **state)
 }
 
 /*
- * A third node was fenced while the holder was down, and the unit does not say whose key that was: so the
- * holder stays out when it is back. But the others rely on its reservation.
+ * A third node is fenced while the holder is down, and the LUN does not report whose key was
+ * removed. The holder therefore does not rejoin, but the other nodes depend on its reservation.
  */
 static void a_holder_that_stays_out_ends_no_reservation(void **state)
 {
@@ -605,7 +606,7 @@ static void a_holder_that_stays_out_ends_no_reservation(void **state)
 	}
 }
 
-/* ---- another key ---- */
+/* ---- rekeying ---- */
 
 static void change_key(struct rig *rig, enum node node, uint64_t key)
 {
@@ -619,8 +620,9 @@ static bool has_begun_to_leave(const struct dsm_reservation_record *record)
 }
 
 /*
- * A daemon dies as the holder leaves, and the node comes back with another id: its new key holds the
- * reservation then. It steps back before others' keys, and the other node relies on it.
+ * The holder's daemon crashes while leaving, and restarts with another node ID, so the new key
+ * holds the reservation. It then backs off because of a foreign key, but B depends on the
+ * reservation.
  */
 static void a_holder_with_another_id_leaves_no_gap(void **state)
 {
@@ -663,7 +665,7 @@ static void scenario_28_rekey(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* A path that is away keeps the old key: a fence of the new one would not reach it. */
+/* A path that is down would keep the old key, which a fence of the new key would not remove. */
 static void scenario_29_rekey_without_a_path(void **state)
 {
 	struct rig *rig = *state;
@@ -681,7 +683,7 @@ static void scenario_29_rekey_without_a_path(void **state)
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
 }
 
-/* The unit has restarted, and does not show what it has kept before a path is back. */
+/* After a restart, the LUN hides the APTPL key of a path until that path logs in. */
 static void a_key_of_a_former_id_goes_by_an_unfence(void **state)
 {
 	struct dsm_reservation_view view;

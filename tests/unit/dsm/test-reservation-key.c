@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reservation keys: the layout, whose they are, and what people may write. */
+/* Reservation keys: layout, owner detection and parsing. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,7 +17,7 @@
 
 #define OWN 0xaabbccccbbaa0001
 
-/* Other software wrote keys of this layout before us: the order of the bytes is a promise. */
+/* Other software already writes keys with this layout, so the byte order must not change. */
 static void check_layout(void **state)
 {
 	static const uint8_t golden[8] = { 0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, 0x01 };
@@ -63,17 +63,17 @@ static void check_owners(void **state)
 		reservation_key_describe(rows[i].key, OWN, text, sizeof(text));
 		assert_string_equal(text, rows[i].text);
 	}
-	/* A cluster may have an id that looks like somebody else's keys. */
+	/* A cluster ID may resemble the keys of other software. */
 	assert_int_equal(reservation_key_owner(0x5646000012340002, 0x5646000012340001),
 			 RESERVATION_KEY_PEER);
 	assert_null(reservation_key_maker(OWN));
-	/* Who has no key knows nobody. */
+	/* A node without a key cannot classify other keys. */
 	assert_int_equal(reservation_key_owner(0x0000000000000002, 0), RESERVATION_KEY_UNKNOWN);
 	reservation_key_describe(OWN, 0, text, sizeof(text));
 	assert_string_equal(text, "unknown");
 }
 
-/* Leading zeros are part of a key: scripts compare texts. */
+/* Scripts compare keys as text, so leading zeros must be printed. */
 static void scenario_55_leading_zeros_count(void **state)
 {
 	char text[RESERVATION_KEY_TEXT_SIZE];
@@ -86,7 +86,7 @@ static void scenario_55_leading_zeros_count(void **state)
 
 struct row {
 	const char *text;
-	uint64_t value; /* 0: refused */
+	uint64_t value; /* 0: rejected */
 };
 
 static const struct row keys[] = {
@@ -126,7 +126,7 @@ static const struct row clusters[] = {
 
 static const struct row nodes[] = {
 	{ "1", 1 },
-	{ "10", 10 }, /* not 16: a decimal number, as corosync writes it */
+	{ "10", 10 }, /* decimal, as corosync writes it */
 	{ "0x10", 16 },
 	{ "0xFFFF", 65535 },
 	{ "65535", 65535 },

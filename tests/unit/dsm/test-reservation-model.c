@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Clusters in which everything happens at every moment: random runs. What must hold is in
- * reservation-oracle.c; and each run ends at rest.
+ * Randomized cluster simulation, in which any event can occur at any time. The invariants are in
+ * reservation-oracle.c. In addition, every run must reach a steady state.
  *
- * Usage: test-dsm-reservation-model [RUNS [FIRST-SEED]], or seed SEED, which tells all that happens.
+ * Usage: test-dsm-reservation-model [RUNS [FIRST-SEED]], or "seed SEED" to trace a single run.
  * FIRST-SEED defaults to $PATHD_TEST_SEED, or to 0. The seed of each failed run is printed.
  */
 #include <stdio.h>
@@ -15,13 +15,13 @@
 #include "model-events.h"
 
 #define RUNS 100000
-#define EVENTS 24           /* of each random run */
-#define REST_MS 260000      /* after that all must be quiet: rests of a nexus grow to 60 s */
-#define QUIET_MS 120000     /* and so long it is looked at */
+#define EVENTS 24           /* per run */
+#define REST_MS 260000      /* time to reach a steady state; a nexus backs off up to 60 s */
+#define QUIET_MS 120000     /* how long the steady state is observed */
 #define QUIET_CHECK_MS 30000
-#define QUIET_COMMANDS 40   /* that a node may send in it: each port group is asked */
+#define QUIET_COMMANDS 40   /* limit per node in that time; each port group is polled */
 
-/* SplitMix64 by Sebastiano Vigna, public domain: every seed is as good as another. */
+/* SplitMix64 by Sebastiano Vigna, public domain. It has no weak seeds. */
 static uint32_t choose_random(void *owner, uint32_t count)
 {
 	uint64_t *state = owner;
@@ -47,7 +47,7 @@ static const uint32_t targets[] = {
 	SIM_INITIATOR_REGISTERS,
 };
 
-/* What [reservation] takes. */
+/* The types that the [reservation] section accepts. */
 static const enum scsi_pr_type types[] = {
 	SCSI_PR_TYPE_NONE,
 	SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
@@ -56,7 +56,7 @@ static const enum scsi_pr_type types[] = {
 	SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS,
 };
 
-/* The same file on all nodes, but while somebody changes it. */
+/* Nodes normally have the same configuration, but differ while an administrator changes it. */
 static void choose_types(struct rig *rig)
 {
 	const enum scsi_pr_type type = types[choose(rig, ARRAY_SIZE(types))];
@@ -81,7 +81,7 @@ static void bring_up(struct rig *rig)
 	}
 }
 
-/* No more trouble: everybody finds out what is the case, and then only looks at times. */
+/* Stop injecting errors. All nodes must converge, and then send only periodic checks. */
 static void check_rest(struct rig *rig)
 {
 	uint32_t commands[RIG_NODES_MAX], generation;
@@ -97,7 +97,10 @@ static void check_rest(struct rig *rig)
 		rig->nodes[i].config.check_interval_ms = QUIET_CHECK_MS;
 	}
 	bring_up(rig);
-	/* Who has lost the key of one path hears it when it writes there; writes choose paths at random. */
+	/*
+	 * A node detects a path's lost key only by writing there, and writes choose paths at
+	 * random.
+	 */
 	for (int i = 0; i < 104; i++) {
 		write_all(rig);
 		rig_run(rig, REST_MS / 104);
@@ -146,7 +149,7 @@ static void run(struct rig *rig, uint64_t seed, bool trace)
 		check_rest(rig);
 }
 
-/* False: something broke, and how to see it again was printed. */
+/* Returns false, after printing the seed, if an invariant was violated. */
 static bool run_seed(struct rig *rig, uint64_t seed, bool trace)
 {
 	run(rig, seed, trace);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * How a node gets its key on each path, and loses it. The number of a scenario is its own for ever;
- * others are in test-reservation-holders.c, test-reservation-fences.c and test-reservation-units.c.
+ * Registering and unregistering a node's key on each path. Scenario numbers are stable and never
+ * reused. More scenarios are in test-reservation-holders.c, test-reservation-fences.c and
+ * test-reservation-units.c.
  */
 #include <errno.h>
 
@@ -31,7 +32,7 @@ static void scenario_2_late_path_waits_for_its_key(void **state)
 	assert_true(admits(rig, A, 1));
 }
 
-/* Without the gate every second write fails. */
+/* If the unregistered path were enabled, every second write would fail. */
 static void scenario_3_path_without_key_carries_nothing(void **state)
 {
 	const struct rig_plan plan = refuse_register(2, 5, 0x2400);
@@ -77,8 +78,8 @@ static void scenario_5_lost_register_is_repeated(void **state)
 }
 
 /*
- * The only key left may be a new one, after a fence. The unit cannot tell whose path has it, but it
- * counts: nothing but registrations has happened.
+ * The only remaining key could have been registered after a fence. The LUN does not report which
+ * path has it, but PRGENERATION shows that only registrations have happened.
  */
 static void scenario_5_lost_register_is_no_fence(void **state)
 {
@@ -108,7 +109,7 @@ static void scenario_5_lost_register_is_no_fence(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* Left by an earlier life of this port: nothing writes over it but the word of a person. */
+/* An earlier session of this port left another key. Only an administrator may overwrite it. */
 static void scenario_6_another_key_on_our_path(void **state)
 {
 	struct rig *rig = *state;
@@ -130,7 +131,7 @@ static void scenario_6_another_key_on_our_path(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A2), 0);
 }
 
-/* `unfence` lets registrations go over other keys, but not for ever. */
+/* An unfence allows overwriting other keys only for a limited time. */
 static void scenario_6_another_key_comes_later(void **state)
 {
 	struct rig *rig = *state;
@@ -142,7 +143,8 @@ static void scenario_6_another_key_comes_later(void **state)
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_UNFENCE, 0), 0);
 	rig_down(rig, A, 0);
 	login = sim_unit_login(&rig->unit, &rig->nodes[A].paths[0].port);
-	sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2); /* an attention */
+	/* consumes the unit attention */
+	sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2);
 	assert_int_equal(sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2), 0);
 	sim_unit_logout(&rig->unit, login);
 	rig_up(rig, A, 0);
@@ -151,7 +153,7 @@ static void scenario_6_another_key_comes_later(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A2), 1);
 }
 
-/* The key was there when the daemon started anew, which the unit has shown, and one path loses it. */
+/* The restarted daemon has seen its key on the LUN. Then one path loses its registration. */
 static void a_path_that_was_seen_is_registered_again_at_once(void **state)
 {
 	struct rig *rig = *state;
@@ -182,7 +184,7 @@ static void scenario_7_unit_forgets_with_the_session(void **state)
 	assert_int_equal(write_blocks(rig, A, 20), 20);
 }
 
-/* Each login leaves the key of the one before. */
+/* On tgt, each login leaves the key of the previous session behind. */
 static void scenario_7_keys_of_ended_sessions_are_swept(void **state)
 {
 	struct rig *rig = *state;
@@ -224,7 +226,7 @@ static void scenario_8_unit_remembers_the_port(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
 }
 
-/* One path after the other. */
+/* Alternate between the two paths. */
 static uint32_t choose_in_turn(void *owner, uint32_t count)
 {
 	uint32_t *turn = owner;
@@ -232,7 +234,7 @@ static uint32_t choose_in_turn(void *owner, uint32_t count)
 	return count == 2 ? (*turn)++ % 2 : 0;
 }
 
-/* Registered, and refused nevertheless: that is the path's trouble, not a fence. */
+/* RESERVATION CONFLICT on a registered path is a problem of that path, not a fence. */
 static void scenario_9_registered_path_is_refused(void **state)
 {
 	struct rig *rig = *state;
@@ -276,7 +278,7 @@ static void scenario_11_35_keeps_keys_over_power_loss(void **state)
 	rig_down(rig, A, 1);
 	rig_up(rig, A, 1);
 	pass(rig, SETTLE_MS);
-	assert_true(rig->unit.aptpl); /* the last REGISTER decides for all */
+	assert_true(rig->unit.aptpl); /* the last REGISTER sets APTPL for the whole LUN */
 	rig_power_cycle(rig);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
@@ -284,7 +286,7 @@ static void scenario_11_35_keeps_keys_over_power_loss(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* Somebody gave the node's key to all ports at once. */
+/* Register A's key with ALL_TG_PT, as another program might. */
 static void register_all_ports(struct rig *rig, uint32_t login)
 {
 	const struct scsi_pr_parameters parameters = { .service_key = KEY_A,
@@ -369,7 +371,7 @@ static void scenario_16_leaves_nothing_behind(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* A path that has to wait a moment still has its key. */
+/* A path that returns BUSY still has its key, so the leave must wait for it. */
 static void scenario_16_left_is_without_a_key(void **state)
 {
 	const struct rig_plan busy = {
@@ -389,7 +391,9 @@ static void scenario_16_left_is_without_a_key(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
 }
 
-/* It has made a key and not seen it yet. The unit restarts, and hides that until its path is back. */
+/*
+ * A has registered, but not seen the key yet. The LUN restarts and hides it until its path is back.
+ */
 static void who_left_without_a_key_joins_anew(void **state)
 {
 	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
@@ -416,7 +420,7 @@ static void who_left_without_a_key_joins_anew(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* At whatever moment it is told to stay, when its keys are being taken back. */
+/* Request a join at every moment while A is unregistering its keys. */
 static void who_was_leaving_writes_with_a_key_only(void **state)
 {
 	const struct dsm_reservation_order join = { .verb = DSM_RESERVATION_JOIN };
@@ -441,7 +445,9 @@ static void who_was_leaving_writes_with_a_key_only(void **state)
 	}
 }
 
-/* What nobody reserves is not everybody's for that, unless the administrator leaves that to others. */
+/*
+ * A node without a key must not write to an unreserved LUN, unless it is configured not to reserve.
+ */
 static void scenario_16_without_a_key_nothing_is_written(void **state)
 {
 	struct rig *rig = *state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Is the key that a node finds its own? */
+/* Duplicate node IDs: a node must determine whether a key that it finds is its own. */
 #include <errno.h>
 
 #include "base/array.h"
@@ -8,7 +8,7 @@
 
 static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 
-/* Two nodes with one id, of which the first is in. */
+/* Start two nodes with the same ID, and join the first. */
 static void start_twins(struct rig *rig, uint32_t quirks)
 {
 	rig_start(rig, quirks, 2, 2);
@@ -31,7 +31,7 @@ static void a_key_that_comes_after_a_loss_is_another_ones(void **state)
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
 		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
-		/* Also for a daemon that was not there when the keys were lost. */
+		/* This also applies to a daemon that started after the keys were lost. */
 		rig_crash(rig, A, true);
 		rig_restart(rig, A, "");
 		pass(rig, 20000);
@@ -41,7 +41,7 @@ static void a_key_that_comes_after_a_loss_is_another_ones(void **state)
 	}
 }
 
-/* The daemon dies before it has registered, and its twin is faster. */
+/* A's daemon crashes before it registers, and the other node with the same ID registers first. */
 static void a_join_that_was_cut_short_takes_no_key_for_its_own(void **state)
 {
 	struct rig *rig = *state;
@@ -65,7 +65,7 @@ static void a_join_that_was_cut_short_takes_no_key_for_its_own(void **state)
 	}
 }
 
-/* Until A asks the unit that. */
+/* Wait until A has sent PERSISTENT RESERVE IN with this service action. */
 static void wait_for_question(struct rig *rig, enum scsi_pr_in question)
 {
 	const struct rig_flight *flight = &rig->nodes[A].flight;
@@ -75,7 +75,7 @@ static void wait_for_question(struct rig *rig, enum scsi_pr_in question)
 		pass(rig, 1);
 }
 
-/* What a dead daemon has sent comes between two questions of the next one. */
+/* A REGISTER of the crashed daemon is executed between two reads of the next daemon. */
 static void a_key_that_comes_late_hides_no_twin(void **state)
 {
 	struct rig *rig = *state;
@@ -98,7 +98,10 @@ static void a_key_that_comes_late_hides_no_twin(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* In a list that was cut it missed no key; then another node came, and one key counts for all ports. */
+/*
+ * A truncated list hides A's key loss. Then a node with the same ID registers a key for all its
+ * ports.
+ */
 static void the_keys_of_a_twin_are_no_witness(void **state)
 {
 	const struct rig_plan busy = {
@@ -131,7 +134,7 @@ static void the_keys_of_a_twin_are_no_witness(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* It had no I/O when it was fenced, and finds as many keys as before. */
+/* A is idle when it is fenced, and afterwards finds the same number of keys with its ID. */
 static void who_was_replaced_while_idle_knows(void **state)
 {
 	const uint64_t key_c = rig_key(2, false);
@@ -152,7 +155,7 @@ static void who_was_replaced_while_idle_knows(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* That keys were taken meanwhile says nothing of its own, where the unit does not tell whose they are. */
+/* Without READ FULL STATUS, a fence of another node must not make A distrust its own key. */
 static void a_node_that_boots_knows_its_key(void **state)
 {
 	struct rig *rig = *state;
@@ -170,7 +173,7 @@ static void a_node_that_boots_knows_its_key(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* Nobody had fenced the old one: its keys were there when the new one was told to take the number. */
+/* The old host was never fenced: its keys still existed when the new host was forced to join. */
 static void a_machine_that_was_replaced_stays_out(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_FULL_STATUS };
@@ -194,7 +197,7 @@ static void a_machine_that_was_replaced_stays_out(void **state)
 	}
 }
 
-/* Until the key of a path is on its way. */
+/* Wait until A has a PERSISTENT RESERVE OUT in flight on @path_id. */
 static void wait_for_register(struct rig *rig, uint32_t path_id)
 {
 	const struct rig_flight *flight = &rig->nodes[A].flight;
@@ -204,7 +207,7 @@ static void wait_for_register(struct rig *rig, uint32_t path_id)
 		pass(rig, 1);
 }
 
-/* Whoever wrote there has met the attention, and said nothing. */
+/* Preempt A's keys, and discard the unit attention so that A is not notified. */
 static void fence_quietly(struct rig *rig, size_t by)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
@@ -214,7 +217,7 @@ static void fence_quietly(struct rig *rig, size_t by)
 	sim_unit_try(&rig->unit, rig->nodes[A].paths[0].nexus, &(struct sim_command){ .cdb = ready });
 }
 
-/* With one command: after a fence the numbers are as if nothing had happened. */
+/* Register three ports with one command, so that PRGENERATION and the key count mask a fence. */
 static void register_three(struct rig *rig)
 {
 	for (uint64_t isid = 1; isid <= 3; isid++)
@@ -242,7 +245,7 @@ static void keys_are_asked_for_rather_than_counted(void **state)
 	assert_int_equal(rig_registrations(rig, A), 0);
 }
 
-/* The only key with its number is another node's, which the unit says when it is asked for a new path. */
+/* The only key with A's ID is another node's, as READ FULL STATUS for the new path shows. */
 static void who_sees_only_a_twins_key_was_fenced(void **state)
 {
 	struct rig *rig = *state;
@@ -267,7 +270,10 @@ static void who_sees_only_a_twins_key_was_fenced(void **state)
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
-/* Its own key is there, too, but who knows since when. A daemon that was only started anew was in. */
+/*
+ * A's own key exists too, but its age is unknown after a reboot. A mere daemon restart stays
+ * joined.
+ */
 static void who_boots_beside_a_twin_stays_out(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
@@ -291,7 +297,7 @@ static void who_boots_beside_a_twin_stays_out(void **state)
 	}
 }
 
-/* PRGENERATION has 32 bits. Behind the last one is 0, which is no restart of the unit. */
+/* PRGENERATION has 32 bits. A wrap to 0 must not be mistaken for a restart of the LUN. */
 static void a_generation_that_begins_anew_is_no_loss(void **state)
 {
 	struct rig *rig = *state;
@@ -312,7 +318,7 @@ static void a_generation_that_begins_anew_is_no_loss(void **state)
 	}
 }
 
-/* More keys than can be read: among them may be those of others. */
+/* The unlisted part of a truncated list may contain keys of another cluster or a duplicate ID. */
 static void nobody_comes_anew_into_a_crowd(void **state)
 {
 	struct rig *rig = *state;
@@ -335,7 +341,7 @@ static void nobody_comes_anew_into_a_crowd(void **state)
 	}
 }
 
-/* It has another id now, and the old one may be another node's. */
+/* A's ID has changed, and another node may now have the old one. */
 static void nobody_fences_its_own_former_id(void **state)
 {
 	struct rig *rig = *state;

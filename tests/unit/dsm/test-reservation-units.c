@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Units that forget, belong to others, have no reservations, or answer this and that. */
+/* LUNs that lose their keys, belong to other clusters, lack reservations, or return errors. */
 #include <errno.h>
 
 #include "base/array.h"
@@ -7,7 +7,7 @@
 #include "pathd/reservation-key.h"
 #include "scenario.h"
 
-/* ---- daemons and units that start again ---- */
+/* ---- daemon and LUN restarts ---- */
 
 static void scenario_32_restart_changes_nothing(void **state)
 {
@@ -48,7 +48,7 @@ static void scenario_34_unit_forgets_everybody(void **state)
 	}
 }
 
-/* It was fenced, and booted since; then nothing is reserved any more. */
+/* A is fenced and reboots. Then the LUN loses its keys and reservation. */
 static void scenario_34_the_fenced_stay_out_when_the_unit_forgets(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -76,11 +76,11 @@ static void scenario_34_the_fenced_stay_out_when_the_unit_forgets(void **state)
 	}
 }
 
-/* ---- units of others ---- */
+/* ---- LUNs of other clusters ---- */
 
 #define KEY_FOREIGN 0x1122334455660001
 
-/* Returns the login of who has the key. */
+/* Register a key of another cluster, and return the login of its initiator. */
 static uint32_t register_foreign(struct rig *rig)
 {
 	const uint32_t login = stranger(rig);
@@ -109,7 +109,7 @@ static void scenario_51_another_cluster(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_FOREIGN), 1);
 }
 
-/* Another host only looks whether two paths lead to one unit; or its mark was left there. */
+/* Another host is verifying that two paths reach the same LUN, or has left its probe key. */
 static void a_mark_keeps_nobody_out(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -134,7 +134,9 @@ static void a_mark_keeps_nobody_out(void **state)
 	}
 }
 
-/* The daemon died while it compared the path with a map: its own marks are there, and one of another host. */
+/*
+ * The daemon crashed while verifying paths. Its probe keys remain, along with one of another host.
+ */
 static void a_mark_that_was_left_gives_way(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
@@ -177,7 +179,7 @@ static void scenario_51_another_cluster_leaves(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* The target restarts and has forgotten all keys: that hands the unit to nobody else. */
+/* The target restarts and loses all keys. A node that was refused earlier must still not join. */
 static void scenario_51_53_keys_are_gone_for_a_moment(void **state)
 {
 	const struct {
@@ -207,7 +209,7 @@ static void scenario_51_53_keys_are_gone_for_a_moment(void **state)
 		assert_int_equal(rig_state(rig, B), rows[row].state);
 		assert_int_equal(rig->nodes[B].changes, 0);
 		assert_int_equal(write_blocks(rig, B, 10), 0);
-		/* Another id is another node. */
+		/* With a new ID, B is a different node and may join. */
 		rig->nodes[B].config.key = KEY_B;
 		rig_configure(rig, B);
 		pass(rig, SETTLE_MS);
@@ -215,7 +217,7 @@ static void scenario_51_53_keys_are_gone_for_a_moment(void **state)
 	}
 }
 
-/* It counts its generation anew then. */
+/* The power cycle resets PRGENERATION. */
 static void scenario_35_fenced_after_the_unit_kept_the_keys(void **state)
 {
 	struct rig *rig = *state;
@@ -242,7 +244,9 @@ static void scenario_35_fenced_after_the_unit_kept_the_keys(void **state)
 	}
 }
 
-/* Before it has seen that the unit kept the keys. With one path the fence leaves no proof of that. */
+/*
+ * A is fenced before it sees that the keys survived. With one path, the fence leaves no evidence.
+ */
 static void scenario_35_fenced_before_the_first_look(void **state)
 {
 	struct rig *rig = *state;
@@ -285,7 +289,7 @@ static void scenario_34_another_cluster_was_faster(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 }
 
-/* Each looks before the other has registered: one is in, or both are out and leave no key. */
+/* Both read the keys before either registers. One joins, or both back off and leave no key. */
 static void scenario_51_53_two_come_together(void **state)
 {
 	const struct {
@@ -354,7 +358,7 @@ static void scenario_53_two_nodes_with_one_id(void **state)
 	}
 }
 
-/* A died and was fenced, another machine took its place and its id; then A is switched on again. */
+/* A crashes and is fenced, and another host replaces it with the same ID. Then A starts again. */
 static void scenario_53_a_replaced_node_comes_back(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
@@ -365,7 +369,7 @@ static void scenario_53_a_replaced_node_comes_back(void **state)
 		const bool booted = i % 2;
 
 		if (!booted && quirks[i / 2] == SIM_TGT)
-			continue; /* it does not say whose a key is */
+			continue; /* tgt does not report the owner of a key */
 		rig_start(rig, quirks[i / 2], 3, 2);
 		rig->nodes[other].config.key = KEY_A;
 		bring_up(rig, A);
@@ -383,7 +387,7 @@ static void scenario_53_a_replaced_node_comes_back(void **state)
 							   : DSM_RESERVATION_STATE_FENCED);
 		assert_int_equal(write_blocks(rig, A, 10), 0);
 		assert_int_equal(write_blocks(rig, other, 10), 10);
-		/* Nor does it take over when the other one is away for a while. */
+		/* A must not join automatically when the replacement leaves. */
 		assert_int_equal(tell(rig, other, DSM_RESERVATION_LEAVE, 0), 0);
 		pass(rig, 10000);
 		assert_int_equal(rig_registrations(rig, A), 0);
@@ -443,14 +447,14 @@ static void scenario_59_unit_without_reservations(void **state)
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_UNSUPPORTED);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), -EOPNOTSUPP);
-	/* It is asked again, but seldom. */
+	/* The node checks again for support, but rarely. */
 	before = rig->nodes[A].commands;
 	pass(rig, 200000);
 	assert_in_range(rig->nodes[A].commands - before, 2, 4);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_UNSUPPORTED);
 }
 
-/* It had keys: that it refuses to show them at times gives the unit to nobody. */
+/* The LUN had keys before, so rejecting READ KEYS at times must not allow unregistered writes. */
 static void scenario_59_keys_that_are_not_told(void **state)
 {
 	const struct rig_plan refused = {
@@ -488,7 +492,7 @@ static void scenario_61_reset_by_another(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-/* A path whose group takes no commands yet: registered as soon as it does. */
+/* The path's port group is unavailable at first. The path is registered once that changes. */
 static void scenario_63_group_is_unavailable(void **state)
 {
 	struct rig_plan plan = refuse_register(2, 2, 0x040c);
@@ -505,7 +509,7 @@ static void scenario_63_group_is_unavailable(void **state)
 	assert_true(admits(rig, A, 1));
 }
 
-/* ---- arrays with two heads ---- */
+/* ---- arrays with two controllers ---- */
 
 static void join_two_heads(struct rig *rig, uint32_t quirks)
 {
@@ -545,7 +549,7 @@ static void scenario_73_a_key_is_seen_through_its_own_head(void **state)
 	assert_true(admits(rig, A, 1));
 }
 
-/* The heads have ceased to tell each other what they know. */
+/* The controllers have stopped sharing their reservation state. */
 static void scenario_73_a_fence_goes_through_each_head(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
@@ -578,7 +582,7 @@ static void hang(struct rig *rig, uint32_t path_id)
 	rig_plan(rig, &plan);
 }
 
-/* It is still logged in to them, and they answer nothing. */
+/* B is still logged in to the hung controllers, but they do not respond. */
 static void heads_that_hang_keep_no_fence_from_the_others(void **state)
 {
 	struct rig *rig = *state;
@@ -611,9 +615,9 @@ static void scenario_73_heads_that_differ_protect_nothing(void **state)
 	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
 }
 
-/* ---- answers of all kinds ---- */
+/* ---- error responses ---- */
 
-/* Whatever a unit says a few times instead of registering, the node is in afterwards. */
+/* The node must join even if the first three REGISTER commands fail with any of these. */
 static void scenario_67_any_answer_to_register(void **state)
 {
 	static const struct sim_answer answers[] = {
@@ -627,7 +631,8 @@ static void scenario_67_any_answer_to_register(void **state)
 		{ .status = SCSI_CHECK_CONDITION, .key = 4, .code = 0x4400 }, /* internal failure */
 		{ .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x2400 }, /* invalid field */
 		{ .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x2600 }, /* parameter list */
-		{ .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x5504 }, /* no room */
+		/* insufficient resources */
+		{ .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x5504 },
 		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2900 }, /* reset */
 		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a03 },
 		{ .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a04 },

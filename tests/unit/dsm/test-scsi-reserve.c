@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* PERSISTENT RESERVE IN and OUT: blocks as they go out, answers whole, cut and absurd. */
+/*
+ * PERSISTENT RESERVE IN and OUT: command encoding, and decoding of complete, truncated and
+ * malformed responses.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +21,7 @@ static void check_types(void **state)
 {
 	static const struct {
 		const char *text;
-		enum scsi_pr_type type; /* NONE: refused */
+		enum scsi_pr_type type; /* NONE: rejected */
 	} rows[] = {
 		{ "write-exclusive", SCSI_PR_WRITE_EXCLUSIVE },
 		{ "WERO", SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS },
@@ -38,7 +41,7 @@ static void check_types(void **state)
 				 rows[i].type ? 0 : -EINVAL);
 		assert_int_equal(type, rows[i].type);
 	}
-	/* Every name can be written back; obsolete numbers have none. */
+	/* The name of every valid type can be parsed back. Obsolete types have no such name. */
 	for (unsigned int number = 0; number < 16; number++) {
 		const char *name = scsi_pr_type_name((enum scsi_pr_type)number);
 		const bool known = (0x1ea >> number) & 1;
@@ -55,7 +58,7 @@ static void check_blocks(void **state)
 	static const uint8_t preempt[SCSI_CDB_SIZE] = { 0x5f, 0x05, 0x07, 0, 0, 0, 0, 0, 0x18 };
 	static const uint8_t list[SCSI_PR_OUT_BYTES] = {
 		0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, 0x01, /* our key */
-		0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, 0x02, /* the victim's */
+		0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, 0x02, /* the key to preempt */
 	};
 	struct scsi_pr_parameters parameters = {
 		.key = 0xaabbccccbbaa0001,
@@ -110,7 +113,7 @@ static void check_keys(void **state)
 	assert_int_equal(scsi_pr_keys_decode(absurd, sizeof(absurd), &out), 0);
 	assert_int_equal(out.total, 0x1fffffff);
 	assert_int_equal(out.count, 1);
-	/* What lies behind ADDITIONAL LENGTH is no key. */
+	/* Data beyond ADDITIONAL LENGTH is ignored. */
 	assert_int_equal(scsi_pr_keys_decode(padded, sizeof(padded), &out), 0);
 	assert_int_equal(out.count, 1);
 }
@@ -128,7 +131,9 @@ static void check_reservation(void **state)
 		{ 0, 0x05, 24, 0, SCSI_PR_TYPE_NONE, false },
 		{ 16, 0x05, 24, 0, SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, true },
 		{ 16, 0x01, 24, 0, SCSI_PR_WRITE_EXCLUSIVE, true },
-		/* All hold it; a key that some targets name here is not "the holder's". */
+		/*
+		 * All registrants hold these types, so the key that some targets report is ignored.
+		 */
 		{ 16, 0x07, 24, 0, SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS, false },
 		{ 16, 0x08, 24, 0, SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS, false },
 		{ 16, 0x05, 23, -EPROTO, 0, false },
@@ -185,7 +190,7 @@ static void check_capabilities(void **state)
 	0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, key, 0, 0, 0, 0, flags, scope_type, 0, 0, 0, 0,   \
 		0, port, 0, 0, 0, id_bytes
 
-/* As LIO writes them: format 01b, padded; then an iSCSI device, Fibre Channel, and SAS. */
+/* Descriptors: iSCSI format 01b padded as by LIO, an iSCSI device name, Fibre Channel and SAS. */
 static const uint8_t status[] = {
 	0, 0, 0, 5, 0, 0, 0, 200,
 	DESCRIPTOR(1, 0x01, 0x05, 2, 32),
@@ -230,13 +235,13 @@ static void check_status(void **state)
 	assert_int_equal(scsi_pr_status_next(status, sizeof(status), &offset, &out), 0);
 }
 
-/* Wherever the list is cut, it does not look complete. */
+/* A list that is truncated at any length must not appear complete. */
 static void check_cut_status(void **state)
 {
 	struct scsi_pr_registration out;
 
 	for (size_t length = 0; length < sizeof(status); length++) {
-		uint8_t *data = malloc(length); /* ASan watches its end */
+		uint8_t *data = malloc(length); /* exact size, so that ASan detects overreads */
 		size_t offset = 0;
 		int result;
 
@@ -249,7 +254,7 @@ static void check_cut_status(void **state)
 	}
 }
 
-/* Lengths inside that point outside. */
+/* Length fields that are inconsistent with the data. */
 static void check_absurd_status(void **state)
 {
 	static const struct {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* SCSI-2 reservations of two nodes on one unit: what those above are told, and which keys are left. */
+/*
+ * Emulated SCSI-2 reservations of two nodes on one LUN: responses to the upper layer, and the keys
+ * that remain.
+ */
 #include <errno.h>
 
 #include "base/array.h"
@@ -8,7 +11,7 @@
 #include "scenario.h"
 
 #define CONFLICT SCSI_RESERVATION_CONFLICT
-#define BY_UNIT 0xff /* the unit answers itself */
+#define BY_UNIT 0xff /* the command is passed through to the LUN */
 #define RESET_OCCURRED 0x062900
 
 static const uint8_t reserve[] = { 0x16, 0, 0, 0, 0, 0 };
@@ -18,7 +21,7 @@ static const uint8_t inquiry[] = { SCSI_INQUIRY, 0, 0, 0, 36, 0 };
 
 struct cluster {
 	struct rig *rig;
-	struct dsm_scsi2 above[2]; /* of each node */
+	struct dsm_scsi2 above[2]; /* emulation state of each node */
 	enum dsm_scsi2_action action[2];
 };
 
@@ -44,14 +47,14 @@ static void end_order(struct cluster *cluster, enum node node, int result)
 	cluster->action[node] = dsm_scsi2_ended(&cluster->above[node], result, &view);
 }
 
-/** One order, to its end. */
+/** Run one reservation request to completion. */
 static void step(struct cluster *cluster, enum node node)
 {
 	assert_int_equal(cluster->action[node], DSM_SCSI2_ORDER);
 	end_order(cluster, node, tell_with(cluster->rig, node, &cluster->above[node].order));
 }
 
-/** A status; or sense key, ASC and ASCQ. */
+/** Return the SCSI status, or sense key, ASC and ASCQ. */
 static uint32_t answer_of(const struct cluster *cluster, enum node node)
 {
 	const struct dsm_scsi2_answer *answer = &cluster->above[node].answer;
@@ -103,7 +106,7 @@ static void start(struct cluster *cluster, struct rig *rig, uint32_t quirks)
 	assert_int_equal(keys(cluster, A) + keys(cluster, B), 0);
 }
 
-/* ---- one after the other ---- */
+/* ---- sequential commands ---- */
 
 static void check_turns(struct rig *rig, uint32_t quirks)
 {
@@ -115,7 +118,7 @@ static void check_turns(struct rig *rig, uint32_t quirks)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(ask(&cluster, B, reserve), CONFLICT);
-	assert_int_equal(ask(&cluster, B, release), SCSI_GOOD); /* and does nothing */
+	assert_int_equal(ask(&cluster, B, release), SCSI_GOOD); /* no effect */
 	assert_int_equal(ask(&cluster, B, ready), BY_UNIT);
 	assert_int_equal(keys(&cluster, B), 0);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
@@ -135,7 +138,7 @@ static void a_unit_has_one_owner(void **state)
 	check_turns(*state, SIM_LIO);
 }
 
-/* ---- at once ---- */
+/* ---- concurrent commands ---- */
 
 static void the_slower_one_leaves_before_its_answer(void **state)
 {
@@ -147,7 +150,7 @@ static void the_slower_one_leaves_before_its_answer(void **state)
 		start(&cluster, *state, 0);
 		begin(&cluster, faster, reserve);
 		begin(&cluster, slower, reserve);
-		for (size_t orders = 0; orders < 2; orders++) { /* looking, joining */
+		for (size_t orders = 0; orders < 2; orders++) { /* read the keys, then join */
 			step(&cluster, faster);
 			step(&cluster, slower);
 		}
@@ -204,7 +207,7 @@ static void a_second_command_finds_it_busy(void **state)
 	assert_int_equal(finish(&cluster, A), SCSI_GOOD);
 }
 
-/* ---- a reset ---- */
+/* ---- reset ---- */
 
 static void check_reset(struct rig *rig, uint32_t quirks)
 {
@@ -234,7 +237,7 @@ static void a_reset_takes_the_unit_from_its_owner(void **state)
 	check_reset(*state, SIM_LIO);
 }
 
-/* ---- what is not translated ---- */
+/* ---- unsupported commands and special cases ---- */
 
 static void check_refusals(void **state)
 {
@@ -242,11 +245,11 @@ static void check_refusals(void **state)
 		uint8_t cdb[10];
 		uint32_t answer;
 	} rows[] = {
-		{ { 0x16, 0x10 }, 0x052400 }, /* for a third party */
-		{ { 0x16, 0x01 }, 0x052400 }, /* of an extent */
+		{ { 0x16, 0x10 }, 0x052400 }, /* third-party reservation */
+		{ { 0x16, 0x01 }, 0x052400 }, /* extent reservation */
 		{ { 0x17, 0x10 }, 0x052400 },
 		{ { 0x56, 0x10 }, 0x052400 },
-		{ { 0x56, 0x02 }, 0x052400 }, /* with a long id */
+		{ { 0x56, 0x02 }, 0x052400 }, /* long ID */
 		{ { 0x57, 0x10 }, 0x052400 },
 		{ { 0x57 }, SCSI_GOOD },
 		{ { 0x5e }, CONFLICT },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sense data: both formats, deferred, cut at every place. */
+/* Sense data decoding: fixed and descriptor format, deferred errors and truncated data. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The simulated unit against the tables of SPC-4, and against what tgt and LIO were seen to do. */
+/* Check the simulated LUN against the tables of SPC-4 and the observed behaviour of tgt and LIO. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@ static const struct sim_port ports[NEXUSES] = {
 
 enum keys { KA = 0xa, KA2 = 0xa2, KB = 0xb, KC = 0xc };
 
-/* How a step ends; else sense key, ASC and ASCQ. */
+/* Expected result of a step. Other values are sense key, ASC and ASCQ. */
 #define GOOD 0
 #define CONFLICT SIM_CONFLICT
 #define FOREVER SIM_NO_ANSWER
@@ -35,15 +35,15 @@ enum operation {
 	RESERVE,  /* nexus, type, key */
 	RELEASE,
 	CLEAR,
-	PREEMPT,  /* nexus, type, key, victim's key */
+	PREEMPT,  /* nexus, type, key, key to preempt */
 	PREEMPT_ABORT,
 	READ,
 	WRITE,
-	LAND,     /* GOOD: a write reached the medium */
+	LAND,     /* GOOD if an accepted write reaches the medium */
 	READY,    /* TEST UNIT READY */
 	RELOGIN,
 	RESET,    /* LOGICAL UNIT RESET */
-	POWER,    /* cycle, and all log in again */
+	POWER,    /* power cycle; all nexuses log in again */
 };
 
 struct step {
@@ -58,10 +58,10 @@ struct row {
 	const char *name;
 	uint32_t quirks;
 	struct step steps[10];
-	/* What is left: */
+	/* Expected final state: */
 	uint32_t generation;
 	uint8_t type;
-	uint64_t holder;  /* key; 0: none, or everybody */
+	uint64_t holder;  /* holder's key; 0: none, or all registrants */
 	uint64_t keys[4]; /* in the order of registration */
 };
 
@@ -91,7 +91,7 @@ static const struct row rows[] = {
 	  { { REGISTER, A1, 0, 0, KA, GOOD }, { REGISTER, A2, 0, KA, KA, CONFLICT },
 	    { REGISTER, A2, 0, 0, KA, GOOD } }, 2, 0, 0, { KA, KA } },
 
-	/* "Unregistering", when the holder goes */
+	/* "Unregistering", for the reservation holder */
 	{ "an exclusive reservation ends quietly with its holder", 0,
 	  { { REGISTER, A1, 0, 0, KA, GOOD }, { REGISTER, B1, 0, 0, KB, GOOD },
 	    { RESERVE, A1, 1, KA, 0, GOOD }, { REGISTER, A1, 0, KA, 0, GOOD },
@@ -378,7 +378,7 @@ static void check_access(void **state)
 {
 	static const struct {
 		uint8_t type;
-		uint32_t read, write; /* by strangers */
+		uint32_t read, write; /* for unregistered initiators */
 		uint32_t registered_read, registered_write;
 	} access[] = {
 		{ 1, GOOD, CONFLICT, GOOD, CONFLICT },
@@ -425,7 +425,7 @@ static size_t read_in(struct sim_unit *unit, uint32_t login, enum scsi_pr_in act
 	return answer.data_length;
 }
 
-/* What it tells can be read by the decoders that read real units. */
+/* The decoders for real LUNs must be able to parse the simulated responses. */
 static void check_answers(void **state)
 {
 	const struct step steps[] = {
@@ -478,7 +478,7 @@ static void check_answers(void **state)
 	assert_int_equal(scsi_pr_status_next(data, length, &offset, &registration), 0);
 }
 
-/* A reservation of the old kind: nobody gets to the new ones, not even its holder. */
+/* A SCSI-2 reservation blocks persistent reservation commands, even for its holder. */
 static void check_scsi2(void **state)
 {
 	const struct step steps[] = {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Nodes and a unit with three port groups, in virtual time. A row tells what happens when, and which
- * commands the unit gets: "2000:a>1" is node a asking for group 1 after two seconds.
+ * Explicit ALUA switching by several nodes on a LUN with three port groups, in virtual time. A test
+ * case lists timed changes and the expected SET TARGET PORT GROUPS commands. "2000:a>1" means that
+ * node a requests group 1 after 2000 ms.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,33 +22,39 @@
 #define NODES 3
 #define DAY_MS (24 * 3600 * 1000)
 #define SICK_MS 1000
-#define EPOCH_MS 1000000 /* no clock begins at 0 */
+#define EPOCH_MS 1000000 /* a real clock does not start at 0 */
 
 /*
- * From ->at_ms on. @nodes, a letter for each group: r ready, m ready but marginal, w ready and wanted,
- * c coming, - away. @unit: o optimized, n non-optimized, s standby, u unavailable, t transitioning.
- * @answers, to the next commands: g good, l good but late, i good and ignored, a unit attention, r refused,
- * x lost, y lost and carried out, z likewise and the node's paths with it; then g. NULL: as before.
+ * A change that takes effect at ->at_ms. NULL strings leave the previous value.
+ * @nodes: path state per group: r ready, m ready but marginal, w ready and preferred by the
+ *   administrator, c pending, - unusable
+ * @unit: ALUA state per group: o optimized, n non-optimized, s standby, u unavailable, t
+ *   transitioning
+ * @responses: to the next commands, followed by g: g GOOD, l GOOD with a slow transition, i GOOD
+ *   but ignored, a unit attention, r refused, x lost, y executed but response lost, z like y and
+ *   all paths of the node fail
  */
 struct change {
 	uint32_t at_ms;
 	const char *nodes[NODES];
 	const char *unit;
 	const char *answers;
-	const char *order; /* of node a: the group's digit */
-	const char *sick;  /* digits of groups whose paths fail when they have been active for SICK_MS */
+	const char *order; /* manual request on node a: the group's digit */
+	/* digits of groups whose paths fail after being active for FAIL_AFTER_MS */
+	const char *sick;
 	bool hold, release;
-	bool restart; /* of node b */
+	bool restart; /* restart node b */
 };
 
 struct row {
 	const char *name;
 	struct change changes[6];
 	const char *commands;
-	const char *yields; /* who does in the end */
-	const char *ends;   /* of orders: s switched, f failed, u unneeded, g given up */
-	int preferred;      /* PREF: the group's number, plus 1 */
-	uint32_t until_ms;  /* 0: a day */
+	const char *yields; /* the nodes that have yielded at the end */
+	/* manual request results: s switched, f failed, u unneeded, g abandoned */
+	const char *ends;
+	int preferred;      /* group with the PREF bit, plus 1; 0: none */
+	uint32_t until_ms;  /* duration; 0: one day */
 	bool implicit, manual, no_failback, awaited;
 };
 
@@ -202,8 +209,8 @@ static const struct row rows[] = {
 
 struct node {
 	struct dsm_switch machine;
-	const char *reach;  /* NULL: there is no such node */
-	char known[GROUPS]; /* as the unit has told */
+	const char *reach;  /* NULL: the node does not exist */
+	char known[GROUPS]; /* ALUA states that the node has last read */
 	bool touched, looked;
 };
 
@@ -215,10 +222,10 @@ struct world {
 	const char *answers;
 	bool held;
 	const char *sick;
-	uint64_t sick_ms; /* from then on */
-	uint64_t late_ms; /* a transition ends; 0: none runs */
+	uint64_t sick_ms; /* when the faulty group's paths fail */
+	uint64_t late_ms; /* end of the current transition; 0: none */
 	uint16_t late_group;
-	uint64_t last_ms; /* of a command */
+	uint64_t last_ms; /* time of the last command */
 	char commands[400];
 	char ends[8];
 };
@@ -238,7 +245,7 @@ static void learn(const struct world *world, struct node *node)
 	node->touched = true;
 }
 
-/* Who has I/O on an active group hears of a change; all others have to ask. */
+/* Nodes with I/O on an active group are notified of a change. Other nodes must poll. */
 static void tell_users(struct world *world)
 {
 	for (struct node *node = world->nodes; node < world->nodes + NODES; node++)
@@ -381,7 +388,7 @@ static bool is_due(const struct world *world, const struct node *node)
 	       (node->touched || (node->machine.has_wake && node->machine.wake_ms <= world->now_ms));
 }
 
-/* Until all rest; returns when the first of them wakes. */
+/* Step the nodes until all are idle, and return the earliest wake time. */
 static uint64_t run_nodes(struct world *world)
 {
 	uint64_t next_ms = UINT64_MAX;
@@ -441,7 +448,7 @@ static void check_row(void **state)
 	play(&world);
 	if (row->commands)
 		assert_string_equal(world.commands, row->commands);
-	else /* whichever they are, they end */
+	else /* any commands are acceptable, but they must stop */
 		assert_true(world.last_ms - EPOCH_MS < 120000);
 	for (size_t i = 0; i < NODES; i++)
 		if (world.nodes[i].machine.yields)

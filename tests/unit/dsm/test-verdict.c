@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the end of a command means: one row here for each row of the table, and the limits. */
+/*
+ * Disposition of command outcomes: a test case for each rule in the table, and consistency checks.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,7 +60,7 @@ struct row {
 #define RESET (NOTE | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK)
 
 static const struct row rows[] = {
-	/* Below SCSI. */
+	/* Transport errors. */
 	{ "no connection", BELOW(R, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
 	{ "no connection, state-changing: never sent, so free to go elsewhere",
 	  BELOW(S, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
@@ -81,7 +83,7 @@ static const struct row rows[] = {
 	{ "damaged data", BELOW(R, CORRUPT), SAME(1, 0, RETRY_OTHER, EIO), WORN },
 	{ "no memory here is no path failure", BELOW(R, NO_MEMORY), BUSY, 0 },
 
-	/* Status. */
+	/* SCSI status. */
 	{ "good", STATUS(W, GOOD), OK, 0 },
 	{ "condition met", STATUS(R, CONDITION_MET), OK, 0 },
 	{ "busy", STATUS(W, BUSY), BUSY, 0 },
@@ -100,7 +102,7 @@ static const struct row rows[] = {
 	  SAME(1, 0, RETRY_OTHER, EIO), DSM_EVENT_HEALTH },
 	{ "a status that nobody knows", { .command = R, .status = 0x7e }, FAIL_PATH(8, EIO), 0 },
 
-	/* 0, 1, F. */
+	/* Sense keys 0 no sense, 1 recovered error, F completed. */
 	{ "0/00/00, state-changing", SENSE(S, 0, 0, 0), READ_BACK(EIO), 0 },
 	{ "0/00/00", SENSE(R, 0, 0, 0), OTHER(3, EIO), 0 },
 	{ "0/5D", SENSE(R, 0, 0x5d, 0), OK, DSM_EVENT_HEALTH },
@@ -237,7 +239,7 @@ static void check_row(void **state)
 	assert_int_equal(rule->events, row->events);
 }
 
-/* A rule that no row here reaches is untested, or hidden behind another one. */
+/* A rule that no test case matches is untested, or shadowed by an earlier rule. */
 static void check_every_rule_has_a_row(void **state)
 {
 	for (size_t i = 0; dsm_rule_at(i); i++) {
@@ -250,7 +252,7 @@ static void check_every_rule_has_a_row(void **state)
 	}
 }
 
-/* What the path machine relies on, and that nothing repeats without a bound. */
+/* Check the properties that the path state machine relies on, and that all retries are bounded. */
 static void check_rules_are_sound(void **state)
 {
 	for (size_t i = 0; dsm_rule_at(i); i++) {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What units answer: captured answers whole, cut at every length, and absurd ones. */
+/*
+ * Decoders for INQUIRY, VPD pages and related commands, with captured, truncated and malformed
+ * data.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,7 +51,7 @@ static void check_inquiry(void **state)
 	assert_int_equal(scsi_inquiry_decode(lio_inquiry, 4, &inquiry), -EPROTO);
 }
 
-/* Vendors send anything; people see printing ASCII. */
+/* Targets may send arbitrary bytes, but only printable ASCII is displayed. */
 static void check_texts(void **state)
 {
 	uint8_t data[36] = { 0x7f, 0, 5, 2, 31 };
@@ -99,7 +102,7 @@ static void check_limits(void **state)
 	assert_int_equal(limits.unmap_granularity_blocks, 1);
 	assert_int_equal(limits.unmap_alignment_block, 0);
 	assert_true(limits.max_write_same_blocks == 0x8000);
-	/* A page as SBC-2 had it ends before UNMAP. */
+	/* An SBC-2 page ends before the UNMAP fields. */
 	assert_int_equal(scsi_vpd_b0_decode(lio_vpd_b0, 16, &limits), 0);
 	assert_int_equal(limits.max_unmap_blocks, 0);
 	assert_int_equal(limits.optimal_transfer_blocks, 0xffff);
@@ -255,7 +258,7 @@ static void check_port_groups(void **state)
 	assert_int_equal(scsi_rtpg_decode(istgt_rtpg, sizeof(istgt_rtpg), groups, 4,
 					  &transition_ms), 1);
 	assert_true(groups[0].preferred && groups[0].id == 1);
-	/* An undefined state, and a port count that ends behind the data. */
+	/* An undefined state, and a port count that exceeds the data. */
 	assert_int_equal(scsi_rtpg_decode(odd, sizeof(odd), groups, 4, &transition_ms), 2);
 	assert_int_equal(groups[0].state, DSM_ALUA_UNAVAILABLE);
 	assert_int_equal(groups[1].state, DSM_ALUA_TRANSITIONING);
@@ -278,7 +281,7 @@ static void check_ports(void **state)
 	assert_false(port.has_group);
 }
 
-/* Every captured answer, cut at every length, in memory of exactly that length. */
+/* Truncate captured responses at every length, in buffers that end there, to detect overreads. */
 static void check_cuts(void **state)
 {
 	static const struct {
@@ -302,7 +305,7 @@ static void check_cuts(void **state)
 			struct dsm_identity identity;
 			uint64_t luns[2];
 			uint32_t number;
-			uint8_t *at = data + 1; /* the end of the data is the end of the memory */
+			uint8_t *at = data + 1; /* the data ends where the allocation ends */
 
 			memcpy(at, answers[i].data, length);
 			scsi_vpd_83_port_decode(at, length, &port);

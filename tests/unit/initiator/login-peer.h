@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A target for login and discovery tests: scripted replies, and a record of what it was sent. */
+/* Scripted target for the login and discovery tests. It records the requests that it receives. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,13 +18,13 @@
 #define PEER_REPLIES_MAX 20
 #define PEER_TEXT_MAX    8192
 
-/** One Login Response. A reply with text NULL and status 0 ends a script. */
+/** One Login Response. An entry with text NULL and status 0 terminates a script. */
 struct peer_reply {
 	uint8_t flags; /* byte 1: T, C, CSG, NSG */
 	uint16_t status;
 	const char *text;
-	size_t size;    /* with the last NUL */
-	uint8_t damage; /* this byte of the header is inverted; 0: none */
+	size_t size;    /* including the last NUL */
+	uint8_t damage; /* offset of a header byte to invert; 0: none */
 };
 
 #define PART(bytes, count)     .text = (bytes), .size = (count)
@@ -35,7 +35,7 @@ struct peer_reply {
 #define MORE(stage, ...)       { .flags = 0x40 | (stage) << 2, __VA_ARGS__ }
 #define REFUSE(code, ...)      { .status = (code), __VA_ARGS__ }
 
-/** What the initiator sent: one PDU. */
+/** One PDU that the initiator sent. */
 struct peer_request {
 	uint8_t bhs[ISCSI_BHS_BYTES];
 	size_t size;
@@ -45,10 +45,10 @@ struct peer_request {
 struct peer {
 	struct peer_request requests[PEER_REPLIES_MAX];
 	size_t count;
-	size_t piece; /* bytes given to the initiator at once */
+	size_t piece; /* maximum bytes transferred per call */
 };
 
-/** Takes the initiator's output, byte by byte or whole; false if there is none. */
+/** Read the initiator's next request in chunks of ->piece bytes. Returns false if there is none. */
 static inline bool peer_take(struct peer *peer, struct iscsi_login *login)
 {
 	struct peer_request *request = &peer->requests[peer->count];
@@ -77,7 +77,7 @@ static inline bool peer_take(struct peer *peer, struct iscsi_login *login)
 	return true;
 }
 
-/** The value of a key in a request; NULL if it is not there. */
+/** Return the value of @key in @request, or NULL if it is missing. */
 static inline const char *peer_value(const struct peer_request *request, const char *key)
 {
 	const size_t length = strlen(key);
@@ -89,7 +89,7 @@ static inline const char *peer_value(const struct peer_request *request, const c
 	return NULL;
 }
 
-/** Feeds one reply in pieces; the result of the last. */
+/** Deliver one response in chunks, and return the result of the last iscsi_login_receive(). */
 static inline int peer_reply(struct peer *peer, struct iscsi_login *login,
 			     const struct peer_reply *reply, uint64_t now_ms, struct fault *fault)
 {
@@ -125,7 +125,7 @@ static inline int peer_reply(struct peer *peer, struct iscsi_login *login,
 	return result;
 }
 
-/** Runs a script to its end or the login's. */
+/** Start a login and play @replies until the script or the login ends. Returns the last result. */
 static inline int peer_run(struct peer *peer, struct iscsi_login *login,
 			   const struct iscsi_login_config *config,
 			   const struct peer_reply *replies, struct fault *fault)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The other end of a session, as the tests script it: it collects what the session sends as
- * PDUs, and builds what the target says. Everything is fixed arrays; used by the fuzzer and
- * the micro benchmark too.
+ * Scripted target for session tests. It parses the session's output into PDUs and builds the
+ * target's PDUs. All buffers have a fixed size. The fuzzer and the microbenchmark use it too.
  */
 #pragma once
 
@@ -20,7 +19,7 @@
 #define PEER_PDUS_MAX	4096
 #ifndef PEER_BYTES_MAX
 #define PEER_EVENTS_MAX 512
-#define PEER_BYTES_MAX	(1U << 18) /* each way */
+#define PEER_BYTES_MAX	(1U << 18) /* per direction */
 #endif
 
 /** A PDU that the session sent. */
@@ -107,9 +106,9 @@ static inline void peer_free(struct peer *peer)
 	free(peer);
 }
 
-/* ---- what the session sends ---- */
+/* ---- PDUs from the session ---- */
 
-/** Whole PDUs out of the bytes sent so far; digests are checked. */
+/** Parse the complete PDUs in the bytes sent so far, and verify their digests. */
 static inline void peer_parse(struct peer *peer)
 {
 	for (;;) {
@@ -144,7 +143,7 @@ static inline void peer_parse(struct peer *peer)
 	}
 }
 
-/** Let the session send at most @most bytes; returns how many there were. */
+/** Let the session send at most @most bytes. Returns the number of bytes sent. */
 static inline size_t peer_take(struct peer *peer, size_t iov_max, size_t most)
 {
 	struct iovec iov[1024];
@@ -165,14 +164,14 @@ static inline size_t peer_take(struct peer *peer, size_t iov_max, size_t most)
 	return taken;
 }
 
-/** Let it send everything. */
+/** Let the session send all pending data. */
 static inline void peer_flush(struct peer *peer)
 {
 	while (peer_take(peer, 1024, SIZE_MAX) > 0)
 		continue;
 }
 
-/** The last PDU sent with this opcode; asserts that there is one. */
+/** Return the last PDU sent with this opcode. Asserts that there is one. */
 static inline const struct peer_pdu *peer_last(const struct peer *peer, enum iscsi_opcode opcode)
 {
 	for (size_t i = peer->pdu_count; i > 0; i--)
@@ -191,7 +190,7 @@ static inline size_t peer_count(const struct peer *peer, enum iscsi_opcode opcod
 	return count;
 }
 
-/* ---- what the target says ---- */
+/* ---- PDUs from the target ---- */
 
 static inline void peer_begin(const struct peer *peer, uint8_t *bhs, enum iscsi_opcode opcode,
 			      uint8_t flags, uint32_t itt)
@@ -223,7 +222,7 @@ static inline void peer_append_digest(struct peer *peer, const uint8_t *from)
 	peer_append(peer, digest, sizeof(digest));
 }
 
-/** BHS, digest, data, padding, digest; sets the data length. AHS bytes follow the BHS. */
+/** Queue a PDU: BHS, AHS, header digest, data, padding, data digest. Sets the lengths in @bhs. */
 static inline void peer_say_ahs(struct peer *peer, uint8_t *bhs, const uint8_t *ahs,
 				size_t ahs_bytes, const void *data, size_t data_bytes)
 {
@@ -253,7 +252,7 @@ struct peer_data_in {
 	uint32_t itt, data_sn, offset;
 	const void *data;
 	uint32_t bytes;
-	bool status; /* GOOD, with it */
+	bool status; /* the PDU carries ->scsi_status */
 	uint8_t scsi_status;
 	uint32_t underflow;
 };
@@ -372,7 +371,7 @@ static inline void peer_async(struct peer *peer, uint8_t event, const void *data
 	peer_say(peer, bhs, data, bytes);
 }
 
-/** Remember an event; the sense is copied out of the session's buffer. */
+/** Record an event. Its sense data is copied out of the session's buffer. */
 static inline void peer_note(struct peer *peer, const struct iscsi_event *event)
 {
 	struct iscsi_event *kept = &peer->events[peer->event_count];
@@ -391,7 +390,9 @@ static inline void peer_note(struct peer *peer, const struct iscsi_event *event)
 	peer->event_count++;
 }
 
-/** Give the session one piece, exactly sized on the heap so that overreads show. */
+/**
+ * Pass one chunk to the session, in a heap buffer of the exact size so that ASan detects overreads.
+ */
 static inline int peer_give(struct peer *peer, const uint8_t *bytes, size_t length)
 {
 	uint8_t *copy = malloc(length ? length : 1);
@@ -420,7 +421,10 @@ static inline int peer_give(struct peer *peer, const uint8_t *bytes, size_t leng
 	return result;
 }
 
-/** Deliver what was said, in pieces of @piece bytes; @direct: use the direct way where offered. */
+/**
+ * Deliver the queued PDUs in chunks of @piece bytes. With @direct, copy read data straight into the
+ * task's buffers when the session offers that.
+ */
 static inline int peer_deliver_as(struct peer *peer, size_t piece, bool direct)
 {
 	int result = 0;
@@ -476,7 +480,7 @@ static inline uint32_t peer_submit(struct peer *peer, enum iscsi_direction direc
 	return task;
 }
 
-/** Tick at @now_ms until there is no event; events are kept. */
+/** Tick at @now_ms until no event is left, and record the events. */
 static inline int peer_tick(struct peer *peer, uint64_t now_ms)
 {
 	for (;;) {

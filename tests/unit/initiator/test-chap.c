@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* CHAP: the digests, the rules on secrets, and both sides of an exchange with a hostile target. */
+/* CHAP: digests, validation of secrets, and exchanges with correct and malicious targets. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -36,7 +36,7 @@ static struct iscsi_auth mutual(void)
 	return auth;
 }
 
-/* Identifier 0x27, secret secretsecret1, challenge 00 .. 0f; made with another implementation. */
+/* For identifier 0x27, secret secretsecret1 and challenge 00 .. 0f, from another implementation. */
 static const struct digest_row {
 	uint8_t algorithm;
 	const char *response;
@@ -83,7 +83,7 @@ static void unknown_algorithms_have_no_response(void **state)
 	assert_int_equal(iscsi_chap_response(9, 0, &auth.outgoing, out, 1, out, NULL), -EINVAL);
 }
 
-/* ---- rules on a configuration ---- */
+/* ---- configuration checks ---- */
 
 static void check_secret_length(size_t length, unsigned int exceptions, int expected)
 {
@@ -96,7 +96,7 @@ static void check_secret_length(size_t length, unsigned int exceptions, int expe
 	auth.exceptions = exceptions;
 	if (iscsi_auth_check(&auth, &fault) != expected)
 		fail_msg("%zu bytes, exceptions %u: %s", length, exceptions, fault.text);
-	/* And the same for the other direction. */
+	/* The same limits apply to the incoming secret. */
 	auth = mutual();
 	auth.incoming.secret = bytes;
 	auth.incoming.secret_length = length;
@@ -191,14 +191,14 @@ static void algorithms_are_known_and_different(void **state)
 	assert_int_equal(iscsi_auth_check(&auth, NULL), -EINVAL);
 }
 
-/* ---- what to offer ---- */
+/* ---- algorithm offers ---- */
 
 #define ALGORITHM(number) (1U << (number))
 
 static const struct offer_row {
 	unsigned int allowed;
 	uint8_t proven;
-	const char *attempts[4]; /* "" ends them */
+	const char *attempts[4]; /* terminated by "" */
 } offer_rows[] = {
 	{ 0, 0, { "865", "7", "5", "" } },
 	{ 0, 5, { "5", "86", "7", "" } },
@@ -209,7 +209,8 @@ static const struct offer_row {
 	{ ALGORITHM(7), 0, { "7", "" } },
 	{ ALGORITHM(7) | ALGORITHM(5), 0, { "5", "7", "" } },
 	{ ALGORITHM(6) | ALGORITHM(8), 0, { "86", "" } },
-	{ ALGORITHM(8), 5, { "8", "" } }, /* what worked is allowed no more */
+	/* the algorithm that worked before is no longer allowed */
+	{ ALGORITHM(8), 5, { "8", "" } },
 };
 
 static void offers_never_get_weaker_than_what_worked(void **state)
@@ -256,7 +257,7 @@ static int answer(struct exchange *exchange, const char *a, const char *i, const
 	return iscsi_chap_answer(&exchange->chap, a, i, c, &exchange->writer, &exchange->fault);
 }
 
-/* The value of a key we wrote; fails the test if it is missing. */
+/* Return the value of a key that the initiator wrote, or NULL if it is missing. */
 static const char *written(const struct exchange *exchange, const char *key)
 {
 	struct iscsi_text_reader reader = { .bytes = exchange->bytes,
@@ -300,7 +301,7 @@ static void a_one_way_answer_has_name_and_response(void **state)
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", "0x00", NULL), -EPROTO);
 }
 
-/* What the target says, and whether we answer. */
+/* CHAP_A, CHAP_I and CHAP_C from the target, and the expected result. */
 static const struct challenge_row {
 	const char *name;
 	const char *a, *i, *c;
@@ -360,7 +361,7 @@ static void challenges_of_1024_bytes_are_the_limit(void **state)
 	}
 }
 
-/* A target's proof: the response of @credential to the challenge we sent. */
+/* Compute the target's CHAP_R: the response of @credential to the initiator's challenge. */
 static const char *prove(const struct exchange *exchange,
 			 const struct iscsi_chap_credential *credential, char text[67])
 {
@@ -452,7 +453,10 @@ static void reflections_are_refused(void **state)
 	assert_non_null(strstr(exchange.fault.text, "back"));
 	assert_null(written(&exchange, "CHAP_R"));
 
-	/* The answer a target gets by having us, on another connection, answer our challenge. */
+	/*
+	 * Reflection attack: the target has the initiator answer its own challenge on another
+	 * connection.
+	 */
 	begin(&exchange, &auth);
 	assert_int_equal(answer(&exchange, "5", "1", CHALLENGE), 0);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t",

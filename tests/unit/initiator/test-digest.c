@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* CRC32C: the vectors of RFC 7143, Appendix A.4, and any split of them. */
+/* CRC32C with the test vectors of RFC 7143, Appendix A.4, split at every position. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

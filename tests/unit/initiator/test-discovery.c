@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* SendTargets: long and broken answers, pings meanwhile, logout; all in virtual time. */
+/* SendTargets discovery in virtual time: long and malformed responses, NOP-In pings and logout. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,7 +26,7 @@
 struct session {
 	struct iscsi_discovery *discovery;
 	struct fault fault;
-	size_t piece;    /* bytes given at once */
+	size_t piece;    /* maximum bytes transferred per call */
 	uint8_t sent[ISCSI_BHS_BYTES + 64];
 	size_t sent_length;
 	uint32_t stat_sn;
@@ -52,7 +52,7 @@ static struct iscsi_negotiated negotiated_of(void)
 	};
 }
 
-/* Everything there is to send, byte by byte if so asked. */
+/* Collect all pending output, in chunks of ->piece bytes. */
 static void take(struct session *session)
 {
 	const uint8_t *bytes;
@@ -100,7 +100,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Feeds a PDU; stops where the machine has an answer. */
+/* Deliver a PDU. Stops as soon as the state machine returns something other than WAIT. */
 static int feed(struct session *session, const uint8_t *header, const char *data, size_t size,
 		uint64_t now_ms)
 {
@@ -146,7 +146,7 @@ static int answer(struct session *session, uint8_t flags, const char *text, size
 
 	header_of(session, header, ISCSI_OPCODE_TEXT_RESPONSE, flags,
 		  flags & FINAL ? ISCSI_TAG_NONE : 0x1234);
-	put_be64(header + 8, 0x0005000000000000); /* LUN: to be copied back */
+	put_be64(header + 8, 0x0005000000000000); /* LUN, which the next request must echo */
 	return feed(session, header, text, size, 2000);
 }
 
@@ -158,7 +158,7 @@ static int answer_logout(struct session *session)
 	return feed(session, header, NULL, 0, 2000);
 }
 
-/* The whole list as "name address,…;name …", for comparisons. */
+/* Format all records as "name address,tag;name …" for comparison. */
 static const char *listed(const struct session *session)
 {
 	static char text[4096];
@@ -204,7 +204,8 @@ static void a_closed_window_leaves_immediate_delivery(void **state)
 	assert_int_equal(get_be32(session->sent + 24), 10);
 	answer(session, FINAL, TEXT_OF(""));
 	take(session);
-	assert_int_equal(get_be32(session->sent + 24), 10); /* immediate ones take no number */
+	/* immediate PDUs do not advance CmdSN */
+	assert_int_equal(get_be32(session->sent + 24), 10);
 }
 
 static void the_list_is_followed_by_a_logout(void **state)
@@ -226,7 +227,7 @@ static void the_list_is_followed_by_a_logout(void **state)
 	assert_int_equal(iscsi_discovery_deadline_ms(session->discovery), UINT64_MAX);
 }
 
-/* One text, what it lists, how much it drops. */
+/* A SendTargets response, the resulting records, and the number of dropped entries. */
 static const struct list_row {
 	const char *name;
 	const char *text;
@@ -313,7 +314,7 @@ static void an_answer_may_span_pdus(void **state)
 	struct session *session = *state;
 
 	begin(session);
-	/* With C in the middle of a pair, and without. */
+	/* First with the C bit in the middle of a pair, then without the C bit. */
 	assert_int_equal(answer(session, MORE, "TargetName=" NAME "a", 36), ISCSI_DISCOVERY_SEND);
 	take(session);
 	assert_int_equal(session->sent_length, ISCSI_BHS_BYTES);
@@ -384,9 +385,9 @@ static void pings_are_answered(void **state)
 	header_of(session, header, ISCSI_OPCODE_NOP_IN, 0x80, 0x77);
 	put_be32(header + 16, ISCSI_TAG_NONE);
 	put_be64(header + 8, 0x0001000000000000);
-	session->stat_sn--; /* does not count */
+	session->stat_sn--; /* a ping does not advance StatSN */
 	assert_int_equal(feed(session, header, NULL, 0, 3000), ISCSI_DISCOVERY_SEND);
-	/* A ping buys no time for the answer that is due. */
+	/* A ping must not extend the deadline of the outstanding response. */
 	assert_int_equal(iscsi_discovery_deadline_ms(session->discovery), 6000);
 	take(session);
 	assert_int_equal(session->sent[0], 0x40 | ISCSI_OPCODE_NOP_OUT);
@@ -395,7 +396,7 @@ static void pings_are_answered(void **state)
 	assert_int_equal(get_be32(session->sent + 20), 0x77);
 	assert_int_equal(get_be32(session->sent + 24), 11);
 	assert_int_equal(get_be32(session->sent + 28), 20);
-	/* One that wants no answer. */
+	/* A NOP-In that requests no reply. */
 	header_of(session, header, ISCSI_OPCODE_NOP_IN, 0x80, ISCSI_TAG_NONE);
 	put_be32(header + 16, ISCSI_TAG_NONE);
 	assert_int_equal(feed(session, header, NULL, 0, 3000), ISCSI_DISCOVERY_WAIT);
@@ -472,7 +473,7 @@ static void a_target_count_has_a_limit(void **state)
 		for (size_t i = 0; i < ISCSI_DISCOVERY_TARGETS_MAX + over; i++)
 			length += (size_t)sprintf(text + length, "TargetName=%s%zu", NAME, i) + 1;
 		begin(session);
-		/* In parts: a data segment has at most 262144 bytes. */
+		/* Split the text, because a data segment has at most 262144 bytes. */
 		for (size_t at = 0; at < length; at += 262144) {
 			const size_t part = MIN_OF(length - at, (size_t)262144);
 			const bool last = at + part == length;
@@ -568,7 +569,7 @@ static void a_lost_connection_is_an_error_before_the_list_only(void **state)
 			 ISCSI_DISCOVERY_FINISH);
 	assert_int_equal(session->fault.code, 0);
 	assert_string_equal(listed(session), "a 10.0.0.7:3261;");
-	/* The same for silence and for nonsense in answer to the logout. */
+	/* A timeout or an invalid response to the logout is not an error either. */
 	begin(session);
 	answer(session, FINAL, TEXT_OF("TargetName=" NAME "b"));
 	take(session);

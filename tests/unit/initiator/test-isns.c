@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Visits to a server that answers from a script. An answer is words: the status, then attributes as TAG,
- * TAG=NUMBER, TAG:TEXT, TAG@ADDRESS, or a bare word of four bytes as !NUMBER. Requests are shown in the
- * same way, after their function and without their source.
+ * iSNS queries against a scripted server. A response is written as space-separated words: the
+ * status, then attributes as TAG, TAG=NUMBER, TAG:TEXT or TAG@ADDRESS, or four raw bytes as
+ * !NUMBER. Requests are logged in the same notation, starting with their function and without their
+ * source attribute.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -25,7 +26,7 @@
 #define B "iqn.2026-01.a:b"
 #define GROUP(name, address, tag) " 48:" name " 49@" address " 50=3260 51" tag
 #define KNOWN "0 32:" ME " 0 1:" ME " 6=600 32:" ME
-#define BEGIN KNOWN, "0" /* of a node that is registered */
+#define BEGIN KNOWN, "0" /* first responses for a registered node */
 #define ONLY_A BEGIN, "0 33=1 0 32:" A
 #define GOOD_A "0 32:" A " 0" GROUP(A, "::ffff:10.0.0.1", "=7")
 #define LIST_A A " 10.0.0.1:3260,7;"
@@ -33,9 +34,9 @@
 	"1 1:" ME " 0 1:" ME " 2=2 16@::ffff:10.0.0.9 17=4000 23=4000 32:" ME " 33=2;"
 
 struct peer {
-	struct isns_visit *visit; /* NULL: a listener */
+	struct isns_visit *visit; /* NULL: the peer drives an SCN listener */
 	struct isns_wire *wire;
-	size_t pdu_bytes; /* 0: as many as fit */
+	size_t pdu_bytes; /* payload per PDU; 0: the maximum */
 	uint16_t function; /* of the last request */
 	uint16_t transaction;
 	char heard[2048];
@@ -212,10 +213,10 @@ static void tell_outcome(struct peer *peer, char text[2048])
 struct row {
 	const char *name;
 	const char *answers[10];
-	int code;            /* after the last one; 0: it is finished */
-	const char *outcome; /* a part of it, or of the fault */
-	const char *heard;   /* a part of the requests; NULL: any */
-	bool first;          /* visit of this daemon */
+	int code;            /* result after the last response; 0: ISNS_QUERY_FINISH */
+	const char *outcome; /* substring of the result or error text */
+	const char *heard;   /* substring of the request log; NULL: any */
+	bool first;          /* the daemon's first query */
 	bool deaf;
 };
 
@@ -306,7 +307,7 @@ static void check_row(void **state)
 	}
 }
 
-/* ---- others ---- */
+/* ---- other tests ---- */
 
 static void headers_are_checked(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The login phase against scripted targets, honest and hostile, in virtual time. */
+/* The login phase against scripted targets, conforming and malicious, in virtual time. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -53,7 +53,7 @@ static struct iscsi_login_config optional_chap(void)
 	return config;
 }
 
-/* The challenge is a0 a1 …; for MD5 16 bytes behind identifier 0x9f. */
+/* The initiator's challenge has identifier 0x9f and the bytes a0 a1 …, 16 of them for MD5. */
 static struct iscsi_login_config mutual(void)
 {
 	struct iscsi_login_config config = with_chap();
@@ -316,7 +316,7 @@ static const struct row {
 	  ISCSI_LOGIN_RETRY_NEVER },
 };
 
-/* Every row with the bytes in one piece, in odd pieces and one by one. */
+/* Run each case with whole PDUs, with 13-byte chunks, and byte by byte. */
 static void check_row(void **state)
 {
 	static const size_t pieces[] = { 100000, 13, 1 };
@@ -342,7 +342,7 @@ static void check_row(void **state)
 	}
 }
 
-/* ---- what is sent ---- */
+/* ---- request contents ---- */
 
 struct session {
 	struct iscsi_login *login;
@@ -500,7 +500,7 @@ static void session_keys_are_irrelevant_to_discovery(void **state)
 	assert_string_equal(peer_value(&session->peer.requests[1], "TaskReporting"), "Irrelevant");
 }
 
-/* ---- what is agreed ---- */
+/* ---- negotiated results ---- */
 
 static void the_result_is_what_both_agreed(void **state)
 {
@@ -530,7 +530,7 @@ static void the_result_is_what_both_agreed(void **state)
 	assert_int_equal(parameters->max_recv_data_segment_length, 262144);
 	assert_int_equal(parameters->max_send_data_segment_length, 65536);
 	assert_int_equal(parameters->max_burst_length, 32768);
-	assert_int_equal(parameters->first_burst_length, 32768); /* never above the former */
+	assert_int_equal(parameters->first_burst_length, 32768); /* limited to MaxBurstLength */
 	assert_int_equal(parameters->max_outstanding_r2t, 4);
 	assert_int_equal(parameters->max_connections, 1);
 	assert_int_equal(parameters->time2wait_s, 3);
@@ -565,7 +565,7 @@ static void a_silent_target_leaves_the_defaults(void **state)
 		&iscsi_login_negotiated(session->login)->parameters;
 
 	assert_true(parameters->initial_r2t);
-	assert_false(parameters->immediate_data); /* our No needs nobody's consent */
+	assert_false(parameters->immediate_data); /* AND: the initiator's No decides */
 	assert_int_equal(parameters->max_send_data_segment_length, 8192);
 	assert_int_equal(parameters->max_burst_length, 262144);
 	assert_int_equal(parameters->first_burst_length, 4096);
@@ -593,14 +593,14 @@ static void a_target_without_end_is_given_up(void **state)
 	assert_int_equal(iscsi_login_retry(session->login), ISCSI_LOGIN_RETRY_LATER);
 	assert_int_equal(run(session, &config, more), -ELOOP);
 	assert_int_equal(session->peer.count, ISCSI_LOGIN_REQUESTS_MAX);
-	/* The sixteenth may be the last one needed. */
+	/* A login that finishes with the 16th request succeeds. */
 	stay[15] = (struct peer_reply)MOVE(OPERATIONAL, FULL, NO_TEXT);
 	assert_int_equal(run(session, &config, stay), ISCSI_LOGIN_FINISH);
 }
 
 static char long_text[3][PEER_TEXT_MAX];
 
-/* Unknown keys, @count of them, each with a distinct name of 60 bytes. */
+/* Write @count unknown keys with distinct names, each 60 bytes long including the '='. */
 static size_t write_keys(char *text, size_t first, size_t count)
 {
 	size_t length = 0;
@@ -643,13 +643,13 @@ static void a_long_answer_is_continued(void **state)
 	replies[1].size = write_keys(long_text[1], 64, 64);
 	assert_int_equal(run(session, &config, replies), ISCSI_LOGIN_FINISH);
 	assert_int_equal(session->peer.count, 4);
-	assert_int_equal(requests[1].size, 0); /* "go on" */
+	assert_int_equal(requests[1].size, 0); /* empty request for the continuation */
 	assert_int_equal(requests[2].size, ISCSI_LOGIN_DATA_MAX);
 	assert_int_equal(requests[2].bhs[1], 0x44); /* C, not T */
 	assert_int_equal(requests[2].size + requests[3].size, 128 * (59 + 1 + 13 + 1));
 	assert_int_equal(requests[3].bhs[1], 0x87);
 
-	/* A target that talks while our text is not complete. */
+	/* The target sends keys before the initiator's text is complete. */
 	replies[2] = (struct peer_reply)STAY(OPERATIONAL, TEXT_OF("X-more=1"));
 	assert_int_equal(run(session, &config, replies), -EPROTO);
 	assert_non_null(strstr(session->fault.text, "before our text"));
@@ -700,7 +700,7 @@ static void other_pdus_are_refused(void **state)
 	const struct iscsi_login_config config = plain();
 	uint8_t header[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_NOP_IN, 0x80 };
 
-	/* At once: its data would be taken for text. */
+	/* The header alone must be rejected, or the data would be parsed as text. */
 	put_be24(header + 5, 4);
 	iscsi_login_start(session->login, &config, 0, &session->fault);
 	peer_take(&session->peer, session->login);
@@ -742,7 +742,7 @@ static void ahs_bytes_are_passed_over(void **state)
 			 ISCSI_LOGIN_FINISH);
 }
 
-/* ---- time ---- */
+/* ---- timeouts ---- */
 
 static void a_silent_target_times_out(void **state)
 {
@@ -750,7 +750,7 @@ static void a_silent_target_times_out(void **state)
 	const struct iscsi_login_config config = plain();
 
 	iscsi_login_start(session->login, &config, 1000, &session->fault);
-	assert_int_equal(iscsi_login_want(session->login), 0); /* first send */
+	assert_int_equal(iscsi_login_want(session->login), 0); /* the request must be sent first */
 	assert_int_equal(iscsi_login_deadline_ms(session->login), 6000);
 	peer_take(&session->peer, session->login);
 	assert_int_equal(iscsi_login_want(session->login), ISCSI_BHS_BYTES);
@@ -840,7 +840,7 @@ static void every_status_has_its_words(void **state)
 	assert_string_equal(iscsi_login_status_text(0x020c), unknown);
 }
 
-/* What helps differs, whatever the errno. */
+/* Statuses that need different fixes have different causes, even if the errno is the same. */
 static void each_refusal_has_its_cause(void **state)
 {
 	static const struct {

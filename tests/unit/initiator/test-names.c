@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Node names, portal addresses and ISIDs: what is taken, what is refused, what comes out. */
+/* Parsing, validation and formatting of iSCSI names, portal addresses and ISIDs. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 #define TEN "aaaaaaaaaa"
 #define HUNDRED TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN
 
-/* Input, the folded name or NULL when refused, a word of the reason. */
+/* The input, the normalized name (NULL if rejected), and a substring of the error text. */
 static const struct name_row {
 	const char *name;
 	const char *text;
@@ -87,7 +87,7 @@ static void names_of_targets_may_have_more(void **state)
 static const struct host_row {
 	const char *name;
 	const char *host;
-	const char *expected; /* NULL: refused */
+	const char *expected; /* NULL: rejected */
 } host_rows[] = {
 	{ "a host is named in its domain", "node1.example.org", "iqn.2026-12.org.example:node1" },
 	{ "a domain of many parts is turned round", "n.b.a.example.org", "iqn.2026-12.org.example.a.b:n" },
@@ -114,7 +114,7 @@ static void check_host(void **state)
 
 static void a_long_host_name_is_refused(void **state)
 {
-	/* 223 bytes with the date and the domain turned round. */
+	/* The resulting name, with date and reversed domain, has exactly 223 bytes. */
 	static const char longest[] = HUNDRED TEN TEN TEN TEN TEN TEN TEN TEN TEN "123456789.example.org";
 	char longer[sizeof(longest) + 1] = "x";
 	char out[ISCSI_NAME_SIZE];
@@ -141,7 +141,7 @@ static void a_local_name_is_chance_alone(void **state)
 static const struct address_row {
 	const char *name;
 	const char *text;
-	const char *formatted; /* with its tag; NULL: refused */
+	const char *formatted; /* including the tag; NULL: rejected */
 	const char *reason;
 } address_rows[] = {
 	{ "an address has the default port", "10.0.0.7", "10.0.0.7:3260", NULL },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Every PDU against bytes written down from RFC 7143, section 11; and what decoders refuse. */
+/* PDU encoding and decoding against the layouts of RFC 7143, section 11, and invalid PDUs. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -212,7 +212,7 @@ static void check_cdb(void **state)
 
 /* ---- decoding: all fields ---- */
 
-/* Each byte is its own place plus 0x40, so that a field read from elsewhere shows. */
+/* Set each byte to its offset plus 0x40, so that a field read from a wrong offset is detected. */
 static void count_up(uint8_t *bhs, uint8_t opcode, uint8_t flags)
 {
 	for (size_t i = 0; i < ISCSI_BHS_BYTES; i++)
@@ -338,12 +338,12 @@ static void every_field_is_read_from_its_place(void **state)
 	assert_int_equal(reject.data_sn, BYTES(36));
 }
 
-/* ---- decoding: what is refused ---- */
+/* ---- decoding: invalid PDUs ---- */
 
 struct refuse_row {
 	const char *name;
 	uint8_t opcode, flags;
-	uint8_t at, value; /* one byte of an else zero BHS */
+	uint8_t at, value; /* one byte to set in an otherwise zero BHS */
 	int result;
 };
 
@@ -464,7 +464,7 @@ static void only_opcodes_of_targets_are_framed(void **state)
 		bhs[0] = (uint8_t)opcode;
 		framed += iscsi_frame_decode(&frame, bhs, 8192, NULL) == 0;
 	}
-	assert_int_equal(framed, 10 * 4); /* the two upper bits are not the opcode's */
+	assert_int_equal(framed, 10 * 4); /* the upper two bits are not part of the opcode */
 }
 
 static void the_segment_has_its_limit(void **state)

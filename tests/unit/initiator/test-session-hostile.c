@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A target that breaks the protocol: each way is a fault with a reason, or is harmless. */
+/* Protocol violations by the target. Each must cause an error with a message, or be harmless. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 
 static uint8_t buffer[65536];
 
-/** What the scripts say about. Reads of 4096, writes of 60000 (immediate 8192). */
+/** The tasks that the scripts refer to. Reads have 4096 bytes, the write 60000 (8192 immediate). */
 struct scene {
 	struct peer *peer;
 	uint32_t read, write, none, unsent;
@@ -417,7 +417,7 @@ static void check_row(void **state)
 	}
 }
 
-/* ---- Reject and Async, as they should be ---- */
+/* ---- valid Reject and Asynchronous Message PDUs ---- */
 
 static void a_rejected_command_ends_its_task(void **state)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Reads: data in any cut of the stream, with and without status, residuals, sense, digests. */
+/*
+ * Reads: a stream split at any position, Data-In with and without status, residuals, sense data and
+ * digests.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +33,7 @@ static struct peer *peer_with(bool header_digest, bool data_digest)
 	return peer_new(&config, &negotiated);
 }
 
-/* Three tasks whose answers mix all forms: data + status, data then response, sense. */
+/* Interleave three tasks: Data-In with status, Data-In and then a SCSI Response, and sense data. */
 static void say_everything(struct peer *peer, const uint32_t task[3])
 {
 	static const uint8_t sense[] = { 0x70, 0, 5, 0, 0, 0, 0, 10, 0, 0, 0, 0, 0x24, 0, 0, 0, 0, 0 };
@@ -103,7 +106,7 @@ static void any_cut_in_two_will_do(void **state)
 			run_everything(digests & 1, digests & 2, SIZE_MAX, first);
 }
 
-/* One large read in four PDUs, over several buffers, copied and directly. */
+/* One large read in four PDUs into several buffers, either copied or received directly. */
 static void run_large(bool digests, size_t piece, bool direct)
 {
 	struct peer *peer = peer_with(digests, digests);
@@ -164,7 +167,7 @@ static void direct_is_offered_for_large_pieces_only(void **state)
 
 struct damage {
 	const char *name;
-	size_t at; /* byte to flip in the stream of one Data-In of 40 bytes with status */
+	size_t at; /* byte to corrupt in a 40-byte Data-In with status */
 	int result;
 };
 
@@ -189,7 +192,9 @@ static void check_damage(void **state)
 		peer_flush(peer);
 		peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = payload,
 							  .bytes = 40, .status = true });
-		/* The changed AHS length makes it wait for more bytes. */
+		/*
+		 * More data is needed, because a corrupt AHS length makes the session wait for it.
+		 */
 		for (int i = 0; i < 12; i++)
 			peer_data_in(peer, (struct peer_data_in){ .itt = next, .data_sn = (uint32_t)i,
 								  .offset = (uint32_t)i,
@@ -239,7 +244,7 @@ static void damaged_sense_ends_the_connection(void **state)
 
 struct residual_row {
 	const char *name;
-	uint32_t sent; /* of 512 */
+	uint32_t sent; /* bytes sent of the 512 requested */
 	uint8_t flags;
 	uint32_t residual;
 	uint8_t status;

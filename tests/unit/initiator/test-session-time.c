@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Pings, silence, deadlines, aborts, resets, logout: all in virtual time. */
+/*
+ * Session timers in virtual time: NOP-Out pings, timeouts, task deadlines, aborts, resets and
+ * logout.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,7 +51,7 @@ static uint32_t submit_at(struct peer *peer, uint64_t lun, uint64_t deadline_ms,
 	return task;
 }
 
-/* ---- pings and silence ---- */
+/* ---- pings and connection timeouts ---- */
 
 static void an_idle_session_pings_and_lives(void **state)
 {
@@ -102,7 +105,7 @@ static void a_waiting_task_brings_the_ping_forward(void **state)
 	assert_int_equal(peer_tick(peer, 12500), 0);
 	peer_flush(peer);
 	assert_int_equal(peer_count(peer, ISCSI_OPCODE_NOP_OUT), 1);
-	/* Half a PDU is a sign of life as well. */
+	/* A partial PDU also shows that the connection is alive. */
 	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = buffer, .bytes = 512,
 						  .status = true });
 	assert_int_equal(peer_give(peer, peer->stream, 100), 0);
@@ -335,9 +338,9 @@ static void a_silent_abort_is_reported(void **state)
 	struct peer *peer = aborting(&task, NULL);
 	uint64_t now_ms = 10100;
 
-	assert_int_equal(deadline(peer), 0); /* tick me: it was sent */
+	assert_int_equal(deadline(peer), 0); /* the abort was sent: a tick is due immediately */
 	for (; now_ms < 12100; now_ms += 100) {
-		peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE); /* alive otherwise */
+		peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE); /* keep the connection alive */
 		assert_int_equal(peer_deliver(peer), 0);
 		assert_int_equal(peer_tick(peer, now_ms), 0);
 		assert_int_equal(peer->event_count, 0);
@@ -349,7 +352,7 @@ static void a_silent_abort_is_reported(void **state)
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_MANAGEMENT_DONE);
 	assert_false(peer->events[0].management.answered);
 	assert_int_equal(peer->events[0].management.task, task);
-	/* The answer that comes too late is passed over. */
+	/* A response after the timeout is ignored. */
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)),
 			   ISCSI_TASK_ANSWER_COMPLETE);
 	assert_int_equal(peer_deliver(peer), 0);
@@ -373,7 +376,7 @@ static void aborts_go_one_at_a_time(void **state)
 		assert_int_equal(peer_count(peer, ISCSI_OPCODE_TASK_REQUEST), i + 1);
 		assert_int_equal(get_be32(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)->bhs + 20),
 				 tasks[i]);
-		/* The last one ends by itself while its abort waits. */
+		/* The last task completes while its abort is still queued. */
 		if (i == 0)
 			peer_response(peer, (struct peer_response){ .itt = tasks[3], .status = 8 });
 		peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), 0);
@@ -404,7 +407,7 @@ static void a_lun_reset_ends_the_tasks_of_the_lun(void **state)
 	assert_int_equal(iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000,
 					      &cookie), 0);
 	peer_flush(peer);
-	late = submit_at(peer, 1, 0, 0, (void *)9); /* after the reset: not its business */
+	late = submit_at(peer, 1, 0, 0, (void *)9); /* submitted after the reset, so not affected */
 	peer_flush(peer);
 	assert_int_equal(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)->bhs[1], 0x85);
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), 0);
@@ -458,12 +461,12 @@ static void a_reset_has_a_time_limit_of_its_own(void **state)
 {
 	struct peer *peer = new_peer();
 
-	/* Longer than that of aborts, which is 2000 ms. */
+	/* Use a longer timeout than that of aborts, which is 2000 ms. */
 	iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 4000, NULL);
 	peer_flush(peer);
 	for (uint64_t now_ms = 1000; now_ms <= 5000; now_ms += 500) {
 		assert_int_equal(peer->event_count, 0);
-		peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE); /* alive otherwise */
+		peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE); /* keep the connection alive */
 		assert_int_equal(peer_deliver(peer), 0);
 		assert_int_equal(peer_tick(peer, now_ms), 0);
 	}
@@ -504,7 +507,7 @@ static void a_reset_withdraws_data_that_waits(void **state)
 	assert_int_equal(peer_take(peer, 64, 100), 100);
 	peer_task_response(peer, itt_of(peer_last(peer, ISCSI_OPCODE_TASK_REQUEST)), 0);
 	assert_int_equal(peer_deliver(peer), 0);
-	/* The reset is done; the task comes back when its half sent PDU is out. */
+	/* The reset has completed. The task completes once its partly sent PDU is finished. */
 	assert_int_equal(peer->event_count, 1);
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_MANAGEMENT_DONE);
 	peer_flush(peer);

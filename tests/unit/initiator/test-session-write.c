@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Commands and written data: layout, window, immediate, unsolicited and solicited data. */
+/* Command PDUs, the command window, and immediate, unsolicited and solicited write data. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -105,7 +105,7 @@ static void an_itt_is_not_used_again_at_once(void **state)
 	peer_free(peer);
 }
 
-/* ---- the window ---- */
+/* ---- the command window ---- */
 
 static int try_submit(struct peer *peer)
 {
@@ -129,13 +129,13 @@ static void a_closed_window_stops_commands(void **state)
 	assert_int_equal(try_submit(peer), 0);
 	assert_int_equal(iscsi_session_room(peer->session), 0);
 	assert_int_equal(try_submit(peer), -EAGAIN);
-	/* A NOP-In opens it. */
+	/* A NOP-In opens the window. */
 	peer->exp_cmd_sn = 3;
 	peer->max_cmd_sn = 5;
 	peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(iscsi_session_room(peer->session), 3);
-	/* It does not shrink, and an impossible pair is ignored. */
+	/* The window never shrinks, and an invalid ExpCmdSN and MaxCmdSN pair is ignored. */
 	peer->max_cmd_sn = 4;
 	peer_nop_in(peer, ISCSI_TAG_NONE, ISCSI_TAG_NONE);
 	peer->exp_cmd_sn = 100;
@@ -193,7 +193,7 @@ static void slots_limit_the_room(void **state)
 	peer_free(peer);
 }
 
-/* ---- written data ---- */
+/* ---- write data ---- */
 
 struct write_row {
 	const char *name;
@@ -228,7 +228,7 @@ static struct iscsi_parameters parameters_of(const struct write_row *row)
 	return parameters;
 }
 
-/* Put the data of Data-Out PDUs in its place; they must be in order, with F on the last only. */
+/* Copy a burst's Data-Out PDUs into the image. They must be in order, with F only on the last. */
 static void place_burst(const struct peer *peer, size_t from, uint32_t ttt, uint32_t offset,
 			uint32_t length, uint32_t segment)
 {
@@ -251,7 +251,7 @@ static void place_burst(const struct peer *peer, size_t from, uint32_t ttt, uint
 	assert_int_equal(offset, end);
 }
 
-/* @step: bytes the socket takes at once; @iov_max: iovecs per gather. */
+/* @step: bytes that the socket accepts per call; @iov_max: iovecs per gather. */
 static void run_write(const struct write_row *row, bool digests, size_t step, size_t iov_max)
 {
 	const struct iscsi_parameters parameters = parameters_of(row);
@@ -393,7 +393,7 @@ static void an_early_status_withdraws_the_data(void **state)
 	const struct write_row row = { "", true, false, 200000, 100000, 8192, 65536, 8192, 100000 };
 	const struct iscsi_parameters parameters = parameters_of(&row);
 
-	/* 0: nothing of the data is out; else a PDU is cut in its header, payload, or nowhere. */
+	/* @out Data-Out bytes are sent first: none, whole PDUs, or part of a header or payload. */
 	for (size_t out = 0; out < 3 * (8192 + 48); out += 20) {
 		struct peer *peer = new_peer(&parameters, true);
 		const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, 200000, peer);
@@ -409,7 +409,7 @@ static void an_early_status_withdraws_the_data(void **state)
 		assert_int_equal(peer_deliver(peer), 0);
 		rest = out % pdu_bytes == 0 ? 0 : pdu_bytes - out % pdu_bytes;
 		assert_int_equal(peer->event_count, rest == 0 ? 1 : 0);
-		/* Another answer overwrites the place of the sense. */
+		/* Another PDU overwrites the session's buffer that held the sense data. */
 		peer_async(peer, 1, "xyzxyzxyzxyz", 12);
 		assert_int_equal(peer_deliver(peer), 0);
 		peer_flush(peer);

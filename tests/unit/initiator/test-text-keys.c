@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Text keys: the reader against hostile text, every row of the table at both sides of its limits. */
+/* Text keys: parsing of malformed text, and the limits of every key in the table. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,13 +19,13 @@
 #define V250 V50 V50 V50 V50 V50
 #define TEXT(string) string, sizeof(string)
 
-/* Text, how many pairs it has before its end or its fault. */
+/* A text, and the number of pairs that are read before its end or the first error. */
 static const struct reader_row {
 	const char *name;
 	const char *text;
-	size_t size; /* with the last NUL */
+	size_t size; /* including the last NUL */
 	int pairs;
-	const char *reason; /* NULL: legal to the end */
+	const char *reason; /* substring of the error; NULL: valid */
 } reader_rows[] = {
 	{ "no text has no pairs", "", 0, 0, NULL },
 	{ "one pair", TEXT("A=b"), 1, NULL },
@@ -79,7 +79,9 @@ static void a_pair_is_split_at_the_first_equals(void **state)
 	assert_int_equal(iscsi_text_next(&reader, &pair, NULL), 0);
 }
 
-/* Long values: the row's limit counts. CHAP_C: 0x and 1024 bytes. */
+/*
+ * Keys with long values have individual limits. CHAP_C allows "0x" and 1024 bytes in hexadecimal.
+ */
 static void long_values_have_their_own_limit(void **state)
 {
 	static const struct {
@@ -108,9 +110,9 @@ static void long_values_have_their_own_limit(void **state)
 	}
 }
 
-#define INVALID 1 /* this text is no legal value */
+#define INVALID 1 /* the text is not a valid value */
 
-/* Every number, boolean and list: value texts, and what they read as. */
+/* Value texts and their parsed values, for every numeric, boolean and list key. */
 static const struct value_row {
 	enum iscsi_key_id id;
 	const char *text;
@@ -218,22 +220,22 @@ static void every_negotiable_key_has_value_rows(void **state)
 	}
 }
 
-/* RFC 7143, 13: result function and default of each key; what answers to an offer are legal. */
+/* RFC 7143, 13: each key's default, and which responses to an offer its result function allows. */
 static const struct agreement_row {
 	enum iscsi_key_id id;
 	uint32_t fallback;
 	uint32_t offer;
 	uint32_t good;
-	uint32_t bad; /* equal to good: no answer is bad */
+	uint32_t bad; /* equal to good: every response is valid */
 } agreement_rows[] = {
 	{ ISCSI_KEY_MAX_CONNECTIONS, 1, 4, 4, 5 },
-	{ ISCSI_KEY_INITIAL_R2T, 1, 1, 1, 0 },          /* OR: our Yes stands */
-	{ ISCSI_KEY_IMMEDIATE_DATA, 1, 0, 0, 1 },       /* AND: our No stands */
+	{ ISCSI_KEY_INITIAL_R2T, 1, 1, 1, 0 },          /* OR: an offered Yes decides */
+	{ ISCSI_KEY_IMMEDIATE_DATA, 1, 0, 0, 1 },       /* AND: an offered No decides */
 	{ ISCSI_KEY_MAX_RECV_DATA_SEGMENT_LENGTH, 8192, 8192, 65536, 65536 },
 	{ ISCSI_KEY_MAX_BURST_LENGTH, 262144, 65536, 65536, 65537 },
 	{ ISCSI_KEY_FIRST_BURST_LENGTH, 65536, 65536, 512, 65537 },
-	{ ISCSI_KEY_DEFAULT_TIME2WAIT, 2, 5, 5, 4 },    /* the larger */
-	{ ISCSI_KEY_DEFAULT_TIME2RETAIN, 20, 5, 5, 6 }, /* the smaller */
+	{ ISCSI_KEY_DEFAULT_TIME2WAIT, 2, 5, 5, 4 },    /* maximum */
+	{ ISCSI_KEY_DEFAULT_TIME2RETAIN, 20, 5, 5, 6 }, /* minimum */
 	{ ISCSI_KEY_MAX_OUTSTANDING_R2T, 1, 8, 8, 9 },
 	{ ISCSI_KEY_DATA_PDU_IN_ORDER, 1, 1, 1, 0 },
 	{ ISCSI_KEY_DATA_SEQUENCE_IN_ORDER, 1, 1, 1, 0 },

@@ -88,7 +88,7 @@ void fixture_write(struct fixture *fixture, int fd, const char *text)
 	fixture_turn(fixture);
 }
 
-/* Reads up to the NUL that ends a reply, and leaves the next reply in the socket. */
+/* Reads up to and including the NUL that terminates a reply. The next reply stays in the socket. */
 static ssize_t take(int fd, char *bytes, size_t size)
 {
 	const ssize_t count = recv(fd, bytes, size, MSG_DONTWAIT | MSG_PEEK);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The control server with a fake manager, and clients in the same thread. */
+/* Test fixture: the control server with a fake manager. Clients run in the same thread. */
 #pragma once
 
 #include <stddef.h>
@@ -16,40 +16,52 @@ struct fixture {
 	struct manager manager;
 	struct config *config;
 	struct control *control;
-	struct idl *idl; /* of org.pathd */
+	struct idl *idl; /* the parsed org.pathd interface */
 };
 
-/** For cmocka set-up and tear-down; *state is the fixture. */
+/** cmocka setup and teardown functions; *state is the fixture. */
 int fixture_begin(void **state);
 int fixture_end(void **state);
 
-/** fixture_connect - a client's socket. */
+/** fixture_connect - connect a new client socket to the server and return it. */
 int fixture_connect(const struct fixture *fixture);
 
-/** fixture_connect_fd - connect a socket that is there already. */
+/** fixture_connect_fd - connect the existing socket @fd to the server. */
 void fixture_connect_fd(const struct fixture *fixture, int fd);
 
-/** fixture_turn - let the server work until it has nothing to do. */
+/** fixture_run_loop - run the server's event loop until it is idle. */
 void fixture_turn(struct fixture *fixture);
 
-/** fixture_write - raw bytes of a client, with a NUL at the end. */
+/** fixture_write - send @text and its terminating NUL, then run the event loop. */
 void fixture_write(struct fixture *fixture, int fd, const char *text);
 
-/** fixture_read - the next answer, or NULL when there is none yet or the server closed. */
+/**
+ * fixture_read - return the next reply, or NULL if none has arrived or the connection is closed.
+ */
 struct json_object *fixture_read(struct fixture *fixture, int fd);
 
-/** fixture_closed - has the server closed the connection, with nothing left to read? */
+/** fixture_closed - return true if the server has closed the connection and no data remains. */
 bool fixture_closed(struct fixture *fixture, int fd);
 
-/** fixture_call - write METHOD of org.pathd with parameters (JSON text or NULL), turn. */
+/**
+ * fixture_call - send a call of the org.pathd method @method, then run the event loop.
+ * @parameters: JSON text, or NULL
+ */
 void fixture_call(struct fixture *fixture, int fd, const char *method, const char *parameters);
 
-/** fixture_ask - fixture_call(), then the answer, which must be there; checked against the idl. */
+/**
+ * fixture_request - call a method and return its reply.
+ *
+ * Fails the test if there is no reply, or if the reply does not match the interface description.
+ */
 struct json_object *fixture_ask(struct fixture *fixture, int fd, const char *method,
 				const char *parameters);
 
-/** fixture_fits - the answer's parameters are what the idl says of the method or error. */
+/** fixture_check_reply - assert that a reply or error matches the interface description. */
 void fixture_fits(const struct fixture *fixture, const char *method, struct json_object *answer);
 
-/** What a member of the answer's parameters says, by path: "fault.what", "results.0.ok"; or "". */
+/**
+ * reply_text - return the value at the JSON pointer @path, such as "/parameters/results/0/ok", as a
+ * string. Returns "" if there is no such value.
+ */
 const char *answer_text(struct json_object *answer, const char *path);

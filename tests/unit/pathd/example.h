@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Answers for tests that only care about some members: the interface says which others there are. */
+/* Builds valid replies from partial JSON, using the interface description to fill in the rest. */
 #pragma once
 
 struct idl;
 struct json_object;
 
 /**
- * example_list - the list in the answer of @method. @text: JSON, an array of objects. What they lack and
- * must have is empty, 0, false, or the first word allowed.
+ * example_list - build the list that @method returns.
+ * @text: a JSON array of objects
+ *
+ * Missing mandatory members are added as empty, 0, false, or the first enum value.
  */
 struct json_object *example_list(const struct idl *idl, const char *method, const char *text);

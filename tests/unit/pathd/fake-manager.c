@@ -184,7 +184,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 	return answer_later(manager, reply, fault);
 }
 
-/* -1: not given */
+/* Return the value of a login option, or -1 if it is not set. */
 static int value(const struct manager_login_options *options, enum login_option_number number)
 {
 	return (int)login_value(&options->values, number, UINT32_MAX);
@@ -419,7 +419,7 @@ int manager_reservation_change(struct manager *manager,
 	return answer_later(manager, reply, fault);
 }
 
-/* Answers at once: with a conflict, or as ->refuse says. */
+/* Completes immediately with RESERVATION CONFLICT, or fails with ->refuse if that is set. */
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,
 		 manager_scsi_fn done, void *owner, struct fault *fault)
 {
@@ -551,7 +551,7 @@ void manager_visit_sessions(struct manager *manager,
 	}
 }
 
-/* The objects whose numbers are asked for: @session is -1 or one of these. */
+/* List two objects if @session is -1, otherwise the object of that session if it exists. */
 static struct json_object *fake_list(const struct manager *manager, const char *method,
 				     const char *name, int64_t session)
 {
@@ -631,7 +631,8 @@ void manager_visit_paths(struct manager *manager, const char *map,
 		{ 12, "0:1", "127.0.0.1:3260", 1, "data", MANAGER_PATH_FAILED },
 		{ 13, "1:1", "127.0.0.2:3260", 1, "data", MANAGER_PATH_FAILED },
 		{ 14, "2:1", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
-		{ 15, "3:1", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED }, /* by another interface */
+		/* via another interface */
+		{ 15, "3:1", "127.0.0.3:3260", 1, "data", MANAGER_PATH_FAILED },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(views); i++)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A manager for the tests of control: a few fixed objects, and commands that only note what they
- * were asked.
+ * A fake manager for the tests of the control server. It has a few fixed objects, and its commands
+ * only record their arguments.
  */
 #pragma once
 
@@ -11,29 +11,29 @@
 struct idl;
 
 struct manager {
-	const struct idl *idl;      /* of org.pathd */
-	struct fault refuse;        /* code != 0: commands refuse with this */
+	const struct idl *idl;      /* the org.pathd interface */
+	struct fault refuse;        /* if code != 0, commands fail with this error */
 	char asked[1024];           /* the last command, as text */
-	struct manager_reply reply; /* of the last command; done == NULL: none waits */
+	struct manager_reply reply; /* of the last command; done == NULL if none is pending */
 	const void *forgotten;
 	struct manager_subscription *subscriptions[8];
-	size_t portals; /* how many of the fixed ones there are */
+	size_t portals; /* number of fixed portals to report */
 	size_t sessions;
-	size_t fenced; /* of the maps */
+	size_t fenced; /* number of fenced maps */
 	size_t maps_absent;
-	const char *obstacle; /* why the first map's unit keeps this node out; NULL: it does not */
-	enum dsm_reservation_state reservation; /* valid with ->obstacle */
-	char who[64];  /* gave the last order about reservations */
-	bool kernel_plane; /* else the engine */
+	const char *obstacle; /* why the first map's LUN denies this node access, or NULL */
+	enum dsm_reservation_state reservation; /* valid if ->obstacle is set */
+	char who[64];  /* requester of the last reservation request */
+	bool kernel_plane; /* false: the engine data plane */
 	struct manager_node_ids ids;
 };
 
-/** fake_part - the command tells of one object. */
+/** fake_part - report the pending command's result for one object. */
 void fake_part(struct manager *manager, const char *object, const char *detail,
 	       const struct fault *fault);
 
-/** fake_done - the command ends. */
+/** fake_done - complete the pending command. */
 void fake_done(struct manager *manager, const struct fault *fault);
 
-/** fake_event - something happens to session 0. */
+/** fake_event - send an event about session 0 to all subscribers. */
 void fake_event(struct manager *manager, uint64_t sequence, const char *text);

@@ -24,8 +24,8 @@ struct fake_pathd {
 	FILE *log;
 	char *calls;
 	size_t calls_length;
-	bool used[FAKE_ANSWERS_MAX]; /* rows that counted once */
-	int silent; /* the last call that gets no answer; -1: none */
+	bool used[FAKE_ANSWERS_MAX]; /* one-shot entries already used */
+	int silent; /* connection left open without a reply, or -1 */
 };
 
 static void answer(struct fake_pathd *daemon, int fd, const char *call)
@@ -40,7 +40,7 @@ static void answer(struct fake_pathd *daemon, int fd, const char *call)
 		daemon->silent = fd;
 		return;
 	}
-	/* Nothing to say: hangs up, as a daemon that ends. */
+	/* If no entry matches, the caller closes the connection, as an exiting daemon would. */
 	if (row->call && send(fd, row->answer, strlen(row->answer) + 1, MSG_NOSIGNAL) < 0)
 		return;
 }

@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A daemon of a few lines for its clients: answers by what is asked, and notes the calls. */
+/* A fake daemon for testing clients. It replies from a table and records the calls it receives. */
 #pragma once
 
 #include <stddef.h>
 
 struct fake_pathd;
 
-/** The first whose @call stands in the call is sent. */
+/** A canned reply. The daemon uses the first entry whose @call is a substring of the request. */
 struct fake_answer {
-	const char *call;   /* "!" before it: counts once */
-	const char *answer; /* a whole message; NULL: says nothing, for one call at most */
+	const char *call;   /* with a leading "!", the entry is used only once */
+	const char *answer; /* complete message; NULL: never reply (at most one call per test) */
 };
 
-/** Most rows that one conversation has here. */
+/** Maximum number of entries that a test case needs. */
 #define FAKE_ANSWERS_MAX 8
 
-/** @answers: up to a row without call; outlive the daemon. $PATHD_SOCKET names its socket. */
+/**
+ * fake_pathd_start - start the fake daemon and set $PATHD_SOCKET to its socket.
+ * @answers: terminated by an entry whose call is NULL; must outlive the daemon
+ */
 struct fake_pathd *fake_pathd_start(const struct fake_answer *answers);
-/** Ends it; returns the calls, each with a newline, to be freed. */
+/** fake_pathd_stop - stop the daemon and return its calls, one per line. The caller frees them. */
 char *fake_pathd_stop(struct fake_pathd *daemon);
-/** A folder of its own, gone with it. */
+/** fake_pathd_dir - return the daemon's temporary directory, which fake_pathd_stop() removes. */
 const char *fake_pathd_folder(const struct fake_pathd *daemon);

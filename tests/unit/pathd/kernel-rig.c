@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* See kernel-rig.h. */
+/* Fake session, disk, map and manager layers around the kernel data plane. See kernel-rig.h. */
 #include "kernel-rig.h"
 
 #include <errno.h>
@@ -214,7 +214,7 @@ bool disks_have(const struct disks *disks, const struct disk_port *port, uint64_
 
 bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out)
 {
-	if (device > RIG_DISKS) /* of a transport that is not told */
+	if (device > RIG_DISKS) /* a disk of a transport that is not reported */
 		return false;
 	*out = the_rig->disks[device - 1].disk;
 	return the_rig->disks[device - 1].there;
@@ -540,7 +540,7 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 	return the_rig->no_found_maps ? NULL : "somebody";
 }
 
-/* ---- others on the machine ---- */
+/* ---- conflicting services ---- */
 
 void conflict_look(const char *root, struct conflict *out)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The kernel plane between a manager that notes what it hears and sessions, disks and maps that
- * note what they are asked. All of it is in one log of words, in the order in which it happened.
+ * Test fixture for the kernel data plane. It runs between a fake manager, which records the events
+ * it receives, and fake session, disk and map layers, which record the calls they get. All of them
+ * append to one text log, so tests can check the order.
  */
 #pragma once
 
@@ -22,10 +23,10 @@
 
 struct rig_disk {
 	bool there;
-	bool in_use; /* what dm_maps_use_device() says */
-	bool held;   /* by somebody else: it gets into no table */
-	int opens;   /* what disks_check_free() says */
-	bool writes; /* what dm_maps_may_write() says */
+	bool in_use; /* result of dm_maps_use_device() */
+	bool held;   /* held by another user, so it is kept out of tables */
+	int opens;   /* result of disks_check_free() */
+	bool writes; /* result of dm_maps_may_write() */
 	bool stalled; /* the result of dm_maps_stalled() */
 	bool hidden_user;    /* result of disks_has_hidden_user(), until disks_ignore_writes() */
 	struct disk disk;
@@ -36,38 +37,38 @@ struct rig {
 	struct plane *plane;
 	char log[4096];
 	struct rig_disk disks[RIG_DISKS];
-	dev_t other; /* a disk of somebody else that shows the unit; 0: none, and no unit is marked */
+	dev_t other; /* a foreign disk of the same LUN; 0: none, and no LUN gets a claim marker */
 	bool other_is_used;
-	struct dm_maps_config given[RIG_MAPS]; /* by map_id; paths are copies */
+	struct dm_maps_config given[RIG_MAPS]; /* indexed by map_id; paths are copies */
 	struct dm_maps_path given_paths[RIG_MAPS][POLICY_PATHS_MAX];
-	bool has_host[RIG_HOSTS]; /* by session_id: its host is 100 + session_id */
+	bool has_host[RIG_HOSTS]; /* indexed by session_id; the host is 100 + session_id */
 	uint32_t recovery_timeout_s; /* of every session before the data plane sets one */
-	struct plane_found found[2]; /* what netlink_sessions_found() tells */
+	struct plane_found found[2]; /* reported by netlink_sessions_found() */
 	size_t found_count;
-	struct disk_target target;     /* what disks_visit_targets() tells */
+	struct disk_target target;     /* reported by disks_visit_targets() */
 	bool has_target;
-	bool iscsid;  /* runs */
+	bool iscsid;  /* iscsid is running */
 	bool no_found_maps; /* dm_maps_found_with() returns NULL */
-	bool refuses; /* no map is made */
-	int refusal;  /* of the next dm_maps_publish() or netlink_sessions_attach(); 0: none */
-	uint32_t keys[4]; /* of what found() told */
+	bool refuses; /* maps are not created */
+	int refusal;  /* error from dm_maps_publish() and netlink_sessions_attach(); 0: none */
+	uint32_t keys[4]; /* keys of the nexuses that the data plane found */
 	size_t key_count;
-	const struct dsm_rule *rule; /* of the last verdict */
-	/* what the plane gave them for calling back */
+	const struct dsm_rule *rule; /* from the last path_io_result() event */
+	/* Callbacks that the data plane registered with the fake layers. */
 	const struct netlink_sessions_events *sessions_events;
 	const struct disks_events *disks_events;
 	const struct dm_maps_events *maps_events;
 	void *owner;
 };
 
-/** One at a time. */
+/** Open the data plane. Only one rig can be active at a time. */
 void rig_start(struct rig *rig, bool all_transports);
 void rig_stop(struct rig *rig);
-/** Run the loop until nothing is left to do, or for @ms. */
+/** Run the event loop until it is idle (rig_turn()) or for @ms (rig_run()). */
 void rig_turn(struct rig *rig);
 void rig_run(struct rig *rig, uint32_t ms);
 
-/** The log is so, and empty afterwards. */
+/** Assert that the log equals @expected, then clear it. */
 #define rig_heard(rig, expected)                              \
 	do {                                                  \
 		assert_string_equal((rig)->log, (expected));  \
@@ -75,20 +76,26 @@ void rig_run(struct rig *rig, uint32_t ms);
 	} while (0)
 void rig_note(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/** Session @id gets nexus @nexus; the kernel's queue does not run yet. 1 and 2 are to one target. */
+/**
+ * Attach session @id as nexus @nexus. The kernel's queue does not run until rig_attached().
+ * Sessions 1 and 2 belong to the same target.
+ */
 void rig_attach(struct rig *rig, uint32_t id, uint32_t nexus);
-/** The same while many others log in. */
+/** Like rig_attach(), during a login burst. */
 void rig_attach_crowded(struct rig *rig, uint32_t id, uint32_t nexus);
 void rig_attached(struct rig *rig, uint32_t id, uint32_t nexus);
-/** Both, and the log is emptied. */
+/** Call rig_attach() and rig_attached(), then clear the log. */
 void rig_up(struct rig *rig, uint32_t id, uint32_t nexus);
 void rig_down(struct rig *rig, uint32_t id, uint32_t nexus);
 
-/** Disk @index, of session @id, LUN @lun, with @sectors; changed() is told. */
+/** Create or update disk @index as LUN @lun of session @id, and call the changed() callback. */
 void rig_disk(struct rig *rig, size_t index, uint32_t id, uint64_t lun, uint64_t sectors);
 
-/** A map with one path, LUN @lun, on each of the sessions 1 .. @count, on nexus = session. */
+/** Build a map with a path to @lun on each of the sessions 1 .. @count. Nexus = session id. */
 struct plane_map_config rig_map(uint32_t map_id, struct plane_path *paths, size_t count,
 				uint64_t lun);
-/** The paths of a map as the kernel was given them: A usable, F not, f away; "none" before. */
+/**
+ * Describe the last published table with one letter per path: A usable, F not usable, f not usable
+ * and unavailable (->away). Returns "none" if the table has no paths.
+ */
 const char *rig_table(const struct rig *rig, uint32_t map_id);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the tests of the manager's reservations do again and again: three units, and a node to fence. */
+/* Steps shared by the manager's reservation tests, which use three LUNs and a peer to fence. */
 #pragma once
 
 #include <setjmp.h>
@@ -14,7 +14,7 @@
 #include "pathd/manager/reservations.h"
 #include "pathd/state/store.h"
 
-static struct rig_reserve *reserve; /* of the test that runs */
+static struct rig_reserve *reserve; /* fixture of the running test */
 
 static inline bool is_held(struct rig *rig)
 {
@@ -26,7 +26,7 @@ static inline size_t registrations(unsigned int lun, uint16_t node)
 	return sim_unit_count(&reserve->units[lun], rig_node_key(node));
 }
 
-/* Time for what must not happen. */
+/* Run the event loop for @ms, so that a test can check that something does not happen. */
 static inline void let_pass(uint64_t ms)
 {
 	uint64_t begun_us;
@@ -63,7 +63,7 @@ static inline bool was_told(const char *text)
 	return wanted.seen;
 }
 
-/* What the reservation of @map tells, or that of the first one. */
+/* Return the value at JSON pointer @path in the reservation list of @map (NULL: of all maps). */
 static inline const char *told_of(const char *map, const char *path)
 {
 	return rig_told(manager_describe_reservations(reserve->rig->manager, map), path);
@@ -98,7 +98,7 @@ static inline bool all_are_joined(struct rig *rig)
 	       rig->maps[2].path_count == 4;
 }
 
-/* The WWIDs are in the reverse order of the LUNs. */
+/* The WWIDs sort in the reverse order of the LUN numbers. */
 static inline void share_three_units(uint32_t peers[3])
 {
 	for (unsigned int lun = 0; lun < 3; lun++)
@@ -122,7 +122,7 @@ static inline const char *name_of(unsigned int lun)
 	return map->name;
 }
 
-/* LUN 2 is the first in the order of WWIDs. */
+/* LUN 2, which is not checked here, has the lowest WWID. */
 static inline bool the_others_are_fenced(struct rig *rig)
 {
 	return registrations(0, 2) == 0 && registrations(1, 2) == 0;

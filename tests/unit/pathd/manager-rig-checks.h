@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What several tests of the manager ask of the rig. */
+/* Predicates and helpers shared by several manager tests. */
 #pragma once
 
 #include <systemd/sd-event.h>
@@ -27,7 +27,7 @@ static inline struct manager_status status_of(struct rig *rig)
 	return status;
 }
 
-/* The one map has this many paths, each on its session's present nexus. */
+/* Count the paths of the first map that belong to the current nexus of their session. */
 static inline size_t live_paths(struct rig *rig)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
@@ -54,7 +54,7 @@ static inline bool has_four_up(struct rig *rig)
 	return status_of(rig).sessions_up == 4 && has_four(rig);
 }
 
-/** As if the node had booted in between: persistent logins come back, no others. */
+/** Restart the manager as if the host had rebooted: only persistent logins are restored. */
 static inline void reboot(struct rig *rig)
 {
 	rig_restart_changed(rig, "UPDATE logins SET boot = 'the one before' WHERE boot != ''");
@@ -73,7 +73,7 @@ static inline void count_matching(void *owner, const struct manager_event *event
 	count->events += strcmp(event->noun, count->noun) == 0 && strstr(event->text, count->text);
 }
 
-/** How many events of this noun have @text in theirs. */
+/** Count the events of type @noun whose text contains @text. */
 static inline size_t events_about(struct rig *rig, const char *noun, const char *text)
 {
 	struct manager_subscription *subscription;
@@ -118,5 +118,5 @@ static inline int tear_down(void **state)
 	return 0;
 }
 
-/** A test with a rig of its own. */
+/** Define a test that gets a new rig. */
 #define ROW(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the manager tells, held against org.pathd.varlink. */
+/* Validate the manager's JSON output against org.pathd.varlink. */
 #pragma once
 
 #include <stdbool.h>
@@ -8,12 +8,16 @@
 struct json_object;
 
 /**
- * rig_check_interface - do objects of @list have the members that the interface says, and no others?
- * @field: of the answer of @method, which is the list, from 0
+ * rig_check_interface - check that each object in @list has exactly the declared members.
+ * @field: zero-based index of the list among the output parameters of @method
  *
- * Ends the list. Returns how many objects it had; fails the test when one does not fit.
+ * Releases @list and returns the number of objects in it. Fails the test if an object does not
+ * match the interface.
  */
 size_t rig_check_interface(const char *method, size_t field, struct json_object *list);
 
-/** rig_interface_has_word - may @member of the objects in the first list of that answer be @word? */
+/**
+ * rig_interface_has_value - check whether the interface allows the enum value @word for @member of
+ * the objects in the first output parameter of @method.
+ */
 bool rig_interface_has_word(const char *method, const char *member, const char *word);

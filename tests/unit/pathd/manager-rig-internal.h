@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Between the files of the rig. */
+/* Declarations shared by the source files of the manager rig. */
 #pragma once
 
 #include <systemd/sd-event.h>
@@ -9,13 +9,13 @@
 void rig_portal_open(struct rig *rig, struct rig_portal *portal);
 void rig_portal_close(struct rig_portal *portal);
 
-/** A login came with this ISID: is it in the database already? */
+/** Check that the ISID of a login is in the database. If not, set rig->isid_used_early. */
 void rig_check_isid(struct rig *rig, const uint8_t isid[6]);
 
 extern const struct plane_ops rig_plane;
 
-/** Make rig->ops a kernel plane's. */
+/** Set up rig->ops to behave like the kernel data plane. */
 void rig_make_kernel_plane(struct rig *rig);
 
-/** Before the plane is opened: it has one rig, as the test has one. */
+/** Set the rig that the fake data plane uses. Call this before the data plane is opened. */
 void rig_plane_belongs_to(struct rig *rig);

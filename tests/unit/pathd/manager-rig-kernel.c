@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The rig's plane as a kernel plane: it keeps sessions and maps when it is closed, carries the Login
- * PDUs of the sessions it knows, has ports of other transports, and may refuse to end a map.
+ * Makes the rig's fake data plane behave like the kernel data plane. It keeps sessions and maps
+ * when it is closed, transfers the Login PDUs of existing sessions, has non-iSCSI ports, and can
+ * refuse to remove a map.
  */
 #include "manager-rig-internal.h"
 
@@ -25,7 +26,7 @@ static struct rig *the_rig;
 
 static int on_turn(sd_event_source *source, void *owner);
 
-/* ---- sessions that stay ---- */
+/* ---- sessions that survive the daemon ---- */
 
 static int kernel_open(const struct plane_config *config, struct plane **out, struct fault *fault)
 {
@@ -57,7 +58,7 @@ static void leave_session(struct rig_kernel *kernel, const struct rig_session *s
 	kernel->one_vanishes = false;
 }
 
-/* At the end of what was found; the plane has one list of both kinds. */
+/* Append a port to ->found, which lists both iSCSI sessions and ports. */
 static struct rig_found *add_port(struct rig_kernel *kernel, const struct plane_found *found,
 				  unsigned int luns)
 {
@@ -123,7 +124,7 @@ static int kernel_attach(struct plane *plane, const struct plane_session_config 
 {
 	struct rig_session *session = &the_rig->sessions[config->session_id];
 
-	if (session->login_events) /* what comes now is the session's */
+	if (session->login_events) /* further PDUs belong to the session, not to the login */
 		session->login_io = sd_event_source_disable_unref(session->login_io);
 	session->kept = true;
 	session->names = *config->names;
@@ -181,7 +182,7 @@ static int nexus_adopt(struct plane *plane, const struct plane_session_config *c
 static void adoption_end(struct plane *plane)
 {
 	the_rig->kernel.adoption_ends++;
-	/* What was left over is nobody's now, or has its session. */
+	/* Each entry has now been adopted by a session or abandoned. */
 	the_rig->kernel.found_count = 0;
 }
 
@@ -261,7 +262,7 @@ static void login_close(struct plane *plane, uint32_t session_id)
 	login_stop(&the_rig->sessions[session_id]);
 }
 
-/* ---- units and maps ---- */
+/* ---- LUNs and maps ---- */
 
 static size_t nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
@@ -346,7 +347,7 @@ static void map_look(struct plane *plane, uint32_t map_id)
 	sd_event_source_set_enabled(kernel->turn, SD_EVENT_ONESHOT);
 }
 
-/* It was there before this daemon. */
+/* Return true if a previous daemon created the map. */
 static bool was_left(const struct rig_map *map)
 {
 	return map->present && map->id == 0;
@@ -378,7 +379,7 @@ static bool map_found_table(struct plane *plane, const char *identity, uint64_t 
 	return false;
 }
 
-/* Sessions that are taken over have the numbers that they had. */
+/* This relies on adopted sessions getting the ids that they had before the restart. */
 static void unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX])
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The rig's plane: SCSI from a table, one turn of the loop later. */
+/* The rig's fake data plane. It completes SCSI commands in the next event loop iteration. */
 #include "manager-rig-internal.h"
 
 #include <errno.h>
@@ -26,7 +26,7 @@ struct plane {
 	sd_event_source *source;
 	struct pending_command *first;
 	struct pending_command **last;
-	uint32_t doubted; /* a session that the manager doubts; 0: none */
+	uint32_t doubted; /* session that the manager wants revalidated; 0: none */
 	uint32_t downs[RIG_SESSIONS];
 	enum plane_down reasons[RIG_SESSIONS];
 	size_t down_count;
@@ -90,7 +90,7 @@ static size_t report_luns(const struct rig *rig, const struct rig_view *view, bo
 	return 8 + 8 * count;
 }
 
-/* Designators of the port: its group and its number. */
+/* Append the target port group and relative target port designators. */
 static size_t add_port(uint8_t *data, size_t length, uint32_t session_id)
 {
 	const uint8_t types[] = { 5, 4 };
@@ -182,7 +182,10 @@ static size_t mode_sense(const struct rig_view *view, uint8_t *data)
 	return 24;
 }
 
-/* A kernel makes a disk of a unit for the first command to it. False: it was not to. */
+/*
+ * Like the kernel data plane, create a disk on the first command to a LUN. Returns false if the
+ * disk is missing and the command forbids creating it.
+ */
 static bool find_disk(const struct rig *rig, struct rig_session *session,
 		      const struct plane_command *command, bool is_there)
 {
@@ -329,7 +332,7 @@ static int on_turn(sd_event_source *source, void *owner)
 	if (plane->doubted != 0)
 		rig_doubt(rig, plane->doubted);
 	plane->doubted = 0;
-	/* What they lead to comes in another turn. */
+	/* Commands that the completion callbacks submit run in the next iteration. */
 	pending = plane->first;
 	plane->first = NULL;
 	plane->last = &plane->first;
@@ -346,7 +349,7 @@ static int on_turn(sd_event_source *source, void *owner)
 	return 0;
 }
 
-/* ---- the table ---- */
+/* ---- plane_ops ---- */
 
 static int plane_open(const struct plane_config *config, struct plane **out, struct fault *fault)
 {
@@ -427,12 +430,15 @@ static void session_proven(struct plane *plane, uint32_t session_id, uint32_t ne
 
 static void session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out)
 {
-	/* All that were out are taken back, or end with the proof. */
+	/*
+	 * Only an outstanding ORDERED read can be withdrawn. Otherwise it ends with the write
+	 * drain.
+	 */
 	assert_true(out || plane->rig->sessions[session_id].barrier);
 	plane->rig->sessions[session_id].barrier = out;
 }
 
-/* Unit 0 always has some. */
+/* Report unacknowledged writes to LUN 0, or to all LUNs, as the rig's settings specify. */
 static size_t session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
 	const struct rig *rig = plane->rig;
@@ -478,7 +484,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 	sd_event_source_set_enabled(plane->source, SD_EVENT_ONESHOT);
 }
 
-/* The same map, or one of this name that an earlier daemon left, or a free place. */
+/* Return the slot of this map, of a previous daemon's map with the same name, or a free slot. */
 static struct rig_map *place_for(struct rig *rig, const struct plane_map_config *config)
 {
 	struct rig_map *map = rig_map_by_id(rig, config->map_id);
@@ -515,7 +521,7 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 	for (size_t i = 0; i < config->path_count; i++) {
 		const struct plane_path *path = &config->paths[i];
 
-		/* The gate of plane.h. */
+		/* plane.h requires that a path has a nexus number exactly if it is usable. */
 		assert_int_equal(path->usable, path->nexus != 0);
 		assert_int_not_equal(path->group, POLICY_GROUP_NONE);
 		assert_false(path->usable && path->mismatched);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The rig's plane, but for what reservations need: that comes from simulated units. */
+/* Wraps the rig's data plane and passes reservation commands and resets to simulated LUNs. */
 #include "manager-rig-reserve.h"
 
 #include <setjmp.h>
@@ -20,19 +20,20 @@
 struct sent {
 	struct list node;
 	struct plane_command *command;
-	uint32_t nexus; /* on which it was sent */
+	uint32_t nexus; /* nexus on which the command was sent */
 };
 
-static struct rig_reserve *the_reserve; /* a plane's functions know no rig; there is one at a time */
+/* plane_ops get no rig pointer; only one exists at a time */
+static struct rig_reserve *the_reserve;
 
-/* ---- one command ---- */
+/* ---- command execution ---- */
 
 static bool is_change(const struct plane_command *command)
 {
 	return command->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT;
 }
 
-/* Each attachment of a session is a login for each unit. */
+/* Each new nexus of a session is a new login to each simulated LUN. */
 static uint32_t login_of(struct rig_reserve *reserve, unsigned int lun, uint32_t session_id)
 {
 	const struct rig_session *session = &reserve->rig->sessions[session_id];
@@ -133,7 +134,7 @@ static void run_command(struct rig_reserve *reserve, const struct sent *sent,
 	answer_with(result, &answer);
 }
 
-/* ---- the plane ---- */
+/* ---- plane_ops ---- */
 
 static int on_turn(sd_event_source *source, void *owner)
 {
@@ -222,7 +223,7 @@ static void plane_close(struct plane *plane)
 	rig_plane.close(plane);
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 struct rig_reserve *rig_reserve_new(uint32_t quirks)
 {
@@ -264,7 +265,7 @@ uint32_t rig_peer(struct rig_reserve *reserve, unsigned int lun, uint64_t key)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 1, 1 };
 	const uint32_t login = sim_unit_login(&reserve->units[lun], &port);
-	uint32_t result = 0x062900; /* the attention of a new login */
+	uint32_t result = 0x062900; /* unit attention of a new login */
 
 	while (result >> 16 == 6)
 		result = sim_unit_change(&reserve->units[lun], login, SCSI_PR_REGISTER_AND_IGNORE,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The manager's rig with units that have persistent reservations. Each published table is compared
- * with what the units were seen to have: ->unconfirmed tells of a path that came too early.
+ * Extends the manager rig with LUNs that support persistent reservations. Each published table is
+ * compared with the registrations that existed at a READ KEYS: ->unconfirmed is set if a path was
+ * enabled too early.
  */
 #pragma once
 
@@ -11,7 +12,7 @@
 
 #define RIG_CLUSTER 0xaabbccccbbaa
 
-/** Key of a node of our cluster; the rig's manager is node 1. */
+/** Return the key of a node in the test cluster. The rig's manager is node 1. */
 static inline uint64_t rig_node_key(uint16_t node)
 {
 	return reservation_key(RIG_CLUSTER, node);
@@ -21,33 +22,33 @@ struct rig_reserve {
 	struct rig *rig;
 	struct sim_unit units[RIG_LUNS];
 	struct rig_nexus {
-		uint32_t login;     /* of the simulated unit */
-		uint32_t nexus;     /* that has it */
-		uint32_t confirmed; /* nexus on which our key was there when keys were read */
+		uint32_t login;     /* login handle of the simulated LUN */
+		uint32_t nexus;     /* nexus number that ->login belongs to */
+		uint32_t confirmed; /* last nexus that was registered during a READ KEYS */
 	} nexuses[RIG_LUNS][RIG_SESSIONS];
 	char initiator[ISCSI_NAME_SIZE];
 	bool one_logical_unit; /* all LUNs share the reservations of LUN 0 */
-	bool hold;             /* PERSISTENT RESERVE OUT waits until rig_reserve_go_on() */
-	unsigned int held;     /* of these commands are waiting */
-	unsigned int passes;   /* so many go on nevertheless */
-	unsigned int changes;  /* PERSISTENT RESERVE OUT that were executed */
+	bool hold;             /* hold PERSISTENT RESERVE OUT until rig_reserve_resume() */
+	unsigned int held;     /* number of such commands waiting */
+	unsigned int passes;   /* number of commands to execute despite ->hold */
+	unsigned int changes;  /* PERSISTENT RESERVE OUT commands executed */
 	unsigned int preempted[2 * RIG_LUNS]; /* LUNs, in the order of the PREEMPTs */
 	size_t preempt_count;
-	unsigned int tables;   /* told to the plane */
-	bool unconfirmed;      /* a table named a path whose key was not confirmed on its nexus */
+	unsigned int tables;   /* tables published to the data plane */
+	bool unconfirmed;      /* a table enabled a path before its key was confirmed */
 	bool stored_late;      /* a key was registered before the intent was on disk */
-	struct list commands;  /* executed one turn later */
+	struct list commands;  /* executed in the next event loop iteration */
 	struct sd_event_source *turn;
 };
 
-/** A rig whose maps are protected: node 1 of RIG_CLUSTER. @quirks: of all units. */
+/** Create a rig whose maps use reservations, as node 1 of RIG_CLUSTER. All LUNs get @quirks. */
 struct rig_reserve *rig_reserve_new(uint32_t quirks);
 void rig_reserve_free(struct rig_reserve *reserve);
 
-/** What is held is executed now. */
+/** Stop holding commands and execute the held ones. */
 void rig_reserve_go_on(struct rig_reserve *reserve);
-/** Only the first; the others, and all that follow, are held. */
+/** Execute only the first held command. The remaining and later commands stay held. */
 void rig_reserve_pass_one(struct rig_reserve *reserve);
 
-/** Another node logs in to a unit and registers; returns its login. */
+/** Log another node in to @lun and register @key. Returns its login handle. */
 uint32_t rig_peer(struct rig_reserve *reserve, unsigned int lun, uint64_t key);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Several targets with names of their own, in one rig: what tests do with them, and see of them. */
+/* Helpers for tests that use several targets with different names in one rig. */
 #pragma once
 
 #include <json-c/json.h>
@@ -39,7 +39,7 @@ static inline void configure(struct rig *rig, const char *text)
 	rig->config = config;
 }
 
-/* The target is at one portal of the rig, which is every target that it is asked for. */
+/* Log in to @target through one portal. The rig's portals accept any target name. */
 static inline void log_in(struct rig *rig, const char *target, unsigned int portal,
 			  const struct manager_login_options *options)
 {
@@ -71,7 +71,7 @@ static inline const char *told_by(struct json_object *list, size_t index, const 
 		json_object_object_get(json_object_array_get_idx(list, index), member));
 }
 
-/** The map that the target's unit is in, "" for none; how many there are. */
+/** Return the name and WWID of the map with @target's LUN ("" if none), and the number of maps. */
 static inline struct search search(struct rig *rig, const char *target)
 {
 	struct json_object *paths = manager_describe_paths(rig->manager, NULL, -1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The rig's target: login without negotiation of anything, SendTargets, reads, Logout. */
+/* The rig's iSCSI target. It supports login without negotiation, SendTargets, reads and Logout. */
 #include "manager-rig-internal.h"
 
 #include <arpa/inet.h>
@@ -63,7 +63,7 @@ static void answer(struct rig_connection *connection, uint8_t *bhs, const char *
 	memcpy(pdu + BHS_BYTES, text, text_length);
 	length += text_length;
 	sent = send(connection->fd, pdu, length, MSG_NOSIGNAL);
-	/* Who lost patience and hung up hears nothing. */
+	/* The initiator may have timed out and closed the connection. */
 	if (sent >= 0 || (errno != EPIPE && errno != ECONNRESET))
 		assert_int_equal(sent, length);
 }
@@ -107,7 +107,7 @@ static void on_login(struct rig_connection *connection)
 	char text[1024];
 	size_t length = 0;
 
-	bhs[1] = request[1] & 0x8f; /* what is asked for is granted */
+	bhs[1] = request[1] & 0x8f; /* accept the requested stage transition */
 	memcpy(bhs + 8, request + 8, 6);
 	put_be16(bhs + 14, 1);
 	memcpy(bhs + 16, request + 16, 4);
@@ -118,7 +118,7 @@ static void on_login(struct rig_connection *connection)
 		length = add_text(text, length, "AuthMethod=CHAP");
 	else if (has_key(connection, "AuthMethod="))
 		length = add_text(text, length, "AuthMethod=None");
-	if (has_key(connection, "CHAP_A=")) { /* whatever is answered is right */
+	if (has_key(connection, "CHAP_A=")) { /* any CHAP response is accepted */
 		length = add_text(text, length, "CHAP_A=5");
 		length = add_text(text, length, "CHAP_I=1");
 		length = add_text(text, length, "CHAP_C=0x000102030405060708090a0b0c0d0e0f");
@@ -206,24 +206,24 @@ static void on_ping(struct rig_connection *connection)
 
 	memcpy(bhs + 16, connection->bytes + 16, 4);
 	put_be32(bhs + 20, 0xffffffff);
-	/* It is immediate, and takes no number. */
+	/* The NOP-Out is immediate and does not advance CmdSN. */
 	put_be32(connection->bytes + 24, get_be32(connection->bytes + 24) - 1);
 	answer(connection, bhs, "", 0);
 }
 
-/* What is asked for is there, all zeroes. */
+/* Return as many zero bytes as the command expects. */
 static void on_command(struct rig_connection *connection)
 {
 	const uint8_t *request = connection->bytes;
 	const uint32_t expected = get_be32(request + 20);
 	const bool ordered = (request[1] & 0x07) == 2;
-	uint8_t bhs[BHS_BYTES] = { 0x25, 0x81 }; /* Data-In: final, with the status; */
+	uint8_t bhs[BHS_BYTES] = { 0x25, 0x81 }; /* final Data-In with status */
 	static const char zeroes[4096];
 
 	connection->portal->ordered += ordered;
 	if (ordered && connection->portal->rig->units[get_be16(request + 8)].stuck)
 		return;
-	if (expected == 0) { /* or a response alone */
+	if (expected == 0) { /* SCSI Response without data */
 		bhs[0] = 0x21;
 		bhs[1] = 0x80;
 	}

@@ -59,7 +59,7 @@ static void close_all(struct rig *rig)
 
 	pool_drain(rig->pool);
 	if (rig->killed)
-		rig->ops.halt = NULL; /* so no nexus is closed */
+		rig->ops.halt = NULL; /* so that no nexus is recorded as closed */
 	manager_close(rig->manager);
 	rig->ops = ops;
 	pool_free(rig->pool, 1000);
@@ -147,7 +147,7 @@ const char *rig_portal_name(const struct rig *rig, unsigned int portal, char tex
 	return text;
 }
 
-/* Everything that needs no time happens: turns until one of them finds nothing to do. */
+/* Run the event loop until it has been idle for 20 ms, for at most 1000 iterations. */
 static void run_a_while(struct rig *rig)
 {
 	for (unsigned int turn = 0; turn < 1000; turn++)
@@ -181,10 +181,10 @@ void rig_check_isid(struct rig *rig, const uint8_t isid[6])
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 	const struct plane_found *left = &rig->kernel.found[0].found;
-	/* Somebody else chose that one. */
+	/* The ISID of an adopted foreign session was chosen by another program. */
 	bool found = !left->ours && memcmp(isid, left->negotiated.isid.bytes, 6) == 0;
 
-	/* Reading beside the pool's thread is what SQLite's own lock is for. */
+	/* SQLite's own lock makes it safe to read concurrently with the pool's thread. */
 	assert_int_equal(store_load(rig->store, &image, &fault), 0);
 	for (size_t i = 0; i < image.isid_count; i++)
 		found |= memcmp(image.isids[i].isid.bytes, isid, 6) == 0;
@@ -193,7 +193,7 @@ void rig_check_isid(struct rig *rig, const uint8_t isid[6])
 	store_image_free(&image);
 }
 
-/* ---- answers ---- */
+/* ---- command results ---- */
 
 static void on_part(void *owner, const struct manager_part *part)
 {
@@ -231,7 +231,7 @@ void rig_wait(struct rig *rig, struct rig_answer *answer)
 {
 	const time_t begun = time(NULL);
 
-	assert_false(answer->done); /* never from inside the command */
+	assert_false(answer->done); /* a command must never complete synchronously */
 	while (!answer->done) {
 		if (time(NULL) > begun + RUN_LIMIT_S)
 			fail_msg("the command does not end");

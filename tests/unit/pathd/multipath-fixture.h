@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a daemon has to show: a map with two groups, one without a device, a path without a map. */
+/*
+ * Daemon replies for the multipath tests: a map with two path groups, a map without a dm device,
+ * and a path whose map is still being created.
+ */
 #pragma once
 
 #include <string.h>
@@ -9,7 +12,7 @@
 #define WWID "36001405aa00000000000000000000001"
 #define OTHER_WWID "36001405aa00000000000000000000002"
 
-/* JSON with ' in the place of ". */
+/* JSON with single quotes, which multipath_fixture_add() converts to double quotes. */
 static const struct fake_answer multipath_fixture[] = {
 	{ "ListMaps",
 	  "{'parameters':{'maps':["
@@ -43,7 +46,7 @@ static const struct fake_answer multipath_fixture[] = {
 	  "{'id':3,'transport':'iscsi','state':'up','local':'[2001:db8::1]:40001'}]}}" },
 };
 
-/** Behind @count answers of its own, a test has these. */
+/** multipath_fixture_add - append these replies after the first @count entries of @answers. */
 static inline void multipath_fixture_add(struct fake_answer *answers, size_t count)
 {
 	static char texts[3][2048];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who may log in now. */
+/* Tests for login throttling: the global and per-target limits on concurrent logins. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -93,7 +93,7 @@ static void whoever_gives_up_waiting_is_forgotten(void **state)
 	for (unsigned int i = 0; i < 3; i++)
 		admission_ask(&admission, &requests[i].request, false);
 	admission_give(&admission, &requests[1].request);
-	admission_give(&admission, &requests[1].request); /* idle: nothing */
+	admission_give(&admission, &requests[1].request); /* releasing it again has no effect */
 	admission_give(&admission, &requests[0].request);
 	assert_int_equal(grant_count, 2);
 	assert_int_equal(grants[1], 2);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The table of causes. */
+/* Tests for the table of error causes. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -41,7 +41,7 @@ static void a_cause_says_more_than_its_code(void **state)
 	assert_string_equal(cause_row(&fault)->name, "login-too-many");
 	assert_int_equal(fault_prefix(&fault, "there"), -ECONNREFUSED);
 	assert_string_equal(cause_row(&fault)->name, "login-too-many");
-	/* What comes next has nothing of it. */
+	/* fault_set() clears the previous cause. */
 	fault_set(&fault, -ECONNREFUSED, "no");
 	assert_string_equal(cause_row(&fault)->name, "nobody-listens");
 	fault_set(&fault, -EXDEV, "no");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The talk with a key daemon that answers as it should, in crumbs, or with nonsense. */
+/* Tests the VICI exchange with the IKE daemon: valid, fragmented and malformed responses. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,13 +23,13 @@
 #define NO "\0\0\0\16\1\3\7success\0\2no"
 #define CONFIRM "\0\0\0\1\5"
 #define EMPTY "\0\0\0\0"
-#define LOADED NO YES YES CONFIRM /* all before the exchange */
+#define LOADED NO YES YES CONFIRM /* all responses before the key exchange */
 #define BYTES(text) text, sizeof(text) - 1
 #define LONGEST (16384 - VICI_LENGTH_BYTES)
 
 struct row {
 	const char *name;
-	const char *bytes; /* all that it says, before it hangs up */
+	const char *bytes; /* sent by the IKE daemon before it closes the connection */
 	size_t size;
 	int code;
 	enum cause cause;
@@ -69,7 +69,10 @@ static void on_done(void *owner, const struct fault *fault)
 		outcome->fault = *fault;
 }
 
-/* With the longest addresses and key, for which the requests must have room. */
+/*
+ * Runs one exchange and delivers @bytes in chunks of @chunk bytes. It uses the longest addresses
+ * and key, to check that the request buffers are large enough.
+ */
 static struct fault play(const void *bytes, size_t size, size_t crumb)
 {
 	union resolve_address address = { .in6 = { .sin6_family = AF_INET6, .sin6_port = UINT16_MAX } };
@@ -128,7 +131,7 @@ static void a_packet_has_a_limit(void **state)
 	assert_int_equal(play_log_of(LONGEST + 1), -ENOLINK);
 }
 
-/* Each talk ends, and once: play() sees to that. */
+/* run_exchange() asserts that each exchange completes exactly once. */
 static void any_byte_may_be_wrong(void **state)
 {
 	static const uint8_t values[] = { 0, VICI_RESPONSE, VICI_EVENT, 0x3f, 0xff };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * pathd.conf(5) and the table of options say the same: every option in its section with its
- * default, its values and when it takes effect; no option that does not exist. And the example
- * file that is installed is accepted and changes nothing.
+ * Checks that pathd.conf(5) matches the option table. The page must list every option in its
+ * section, with its default, its values and when it takes effect, and no other options. Also checks
+ * that the installed example file is valid and changes no default.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,7 +33,7 @@ static char *read_source(const char *path)
 	return text;
 }
 
-/* The page with `\-` as `-`. */
+/* Returns the man page with each `\-` replaced by `-`. */
 static char *read_page(void)
 {
 	char *text = read_source("docs/man/pathd.conf.5");
@@ -46,7 +46,7 @@ static char *read_page(void)
 	return text;
 }
 
-/* From the heading of the section to the next heading. */
+/* Returns a copy of the text between the section's heading and the next heading. */
 static char *section_of(const char *page, const char *section)
 {
 	char heading[64];
@@ -117,7 +117,7 @@ static void the_example_changes_nothing(void **state)
 	assert_memory_equal(example, none, sizeof(*example));
 }
 
-/* What the example suggests works when its comment signs are taken away. */
+/* The example file must still be valid when its commented-out options are enabled. */
 static void what_the_example_suggests_is_accepted(void **state)
 {
 	cleanup(freep) char *text = read_source("packaging/pathd.conf");

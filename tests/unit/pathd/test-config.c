@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What configuration files may say, and the sentence for what they may not. */
+/* Tests for configuration parsing: accepted input, and the error messages for invalid input. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -281,7 +281,7 @@ static void reservation_values_arrive(void **state)
 	assert_true(config_map_for(config, "LIO-ORG", "disk0")->reservation);
 }
 
-/* The configuration, commands and answers call a type the same. */
+/* The configuration file, commands and replies use the same name for each reservation type. */
 static void reservation_types_have_one_name(void **state)
 {
 	for (enum scsi_pr_type type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
@@ -373,9 +373,9 @@ static void devices_stand_on_map(void **state)
 	const struct config_map *map = config_map_for(config, "IET", "VIRTUAL-DISK");
 
 	assert_int_equal(map->rr_min_io, 7);
-	assert_int_equal(map->marginal.failures, 3); /* of [map], though that came later */
+	assert_int_equal(map->marginal.failures, 3); /* inherited from the later [map] */
 	assert_string_equal(map->policy->name, "failover");
-	map = config_map_for(config, "IET", "SPECIAL"); /* the last match, alone */
+	map = config_map_for(config, "IET", "SPECIAL"); /* only the last matching section applies */
 	assert_int_equal(map->rr_min_io, 8);
 	assert_null(map->policy);
 	map = config_map_for(config, "LIO-ORG", "disk0");
@@ -398,16 +398,17 @@ static void claims(void **state)
 	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"), CONFIG_TAKES_PAIRS);
 	assert_int_equal(config_claims(some, "IET", "secret", "iscsi"), CONFIG_LEAVES);
 	assert_int_equal(config_claims(some, "LIO", "disk", "iscsi"), CONFIG_LEAVES);
-	assert_int_equal(config_claims(some, "LIO", "disk", "fc"), CONFIG_TAKES); /* named */
-	/* The empty line dropped it. */
+	/* fc is explicit */
+	assert_int_equal(config_claims(some, "LIO", "disk", "fc"), CONFIG_TAKES);
+	/* The empty "include =" line cleared this pattern. */
 	assert_int_equal(config_claims(some, "NONE", "disk", "iscsi"), CONFIG_LEAVES);
-	/* Disks of the host itself only by name. */
+	/* Local disks are claimed only if a pattern names their transport. */
 	assert_int_equal(config_claims(all, "ATA", "disk", "ata"), CONFIG_LEAVES);
 	assert_int_equal(config_claims(all, "Generic", "reader", "usb"), CONFIG_LEAVES);
 	assert_true(config_claims_others(all));
 }
 
-/* Or a reload would call it changed. */
+/* Otherwise a reload would report the pattern as changed. */
 static void a_pattern_has_nothing_of_the_one_before(void **state)
 {
 	cleanup(config_freep) struct config *config =
@@ -454,7 +455,7 @@ static void fixed_options_are_told(void **state)
 	assert_string_equal(config_keep_fixed(old, fixed), "daemon.busy-poll-us");
 }
 
-/* Who takes rights away must hear that they are still there. */
+/* An administrator who revokes access must be told that it remains until a restart. */
 static void a_reload_tells_that_access_stays(void **state)
 {
 	cleanup(config_freep) struct config *open = load("[daemon]\nothers-read = yes\n");
@@ -465,7 +466,7 @@ static void a_reload_tells_that_access_stays(void **state)
 	assert_string_equal(config_keep_fixed(open, closed), "daemon.others-read");
 }
 
-/* A reload must not lift the protection of maps, nor change what else is for the start. */
+/* A reload must not disable reservations on maps or change any other start-only option. */
 static void fixed_options_stay_in_a_reload(void **state)
 {
 	cleanup(config_freep) struct config *old =
@@ -478,7 +479,7 @@ static void fixed_options_stay_in_a_reload(void **state)
 	assert_string_equal(new->initiator.name, "iqn.2026-01.org.example:host");
 	assert_int_equal(new->claim.transports, CONFIG_TRANSPORTS_ISCSI);
 	assert_true(new->reservation.use);
-	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* the others are new */
+	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* live options do change */
 	assert_false(new->reservation.join);
 }
 
@@ -541,7 +542,7 @@ static void files_and_dropins(void **state)
 	rmdir(folder);
 }
 
-/* A storage host must not stay without its storage for a mistake in one file. */
+/* An error in one drop-in file must not leave the host without its storage. */
 static void a_wrong_dropin_says_what_it_said_before(void **state)
 {
 	char folder[] = "/tmp/pathd-test-XXXXXX";
@@ -570,7 +571,7 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	assert_int_equal(config->session.timers.nop_interval_ms, 500);
 	config_free(config);
 
-	/* Each is right by itself; together they are not, and so one is as it was. */
+	/* Each file is valid, but the two conflict, so one falls back to its backup. */
 	write_file(first, "[session]\nreconnect-min = 5000\n");
 	write_file(second, "[session]\nreconnect-max = 4000\n");
 	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), 0);
@@ -579,7 +580,7 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	assert_int_equal(config->session.timers.nop_interval_ms, 400);
 	config_free(config);
 
-	/* What has nothing to do with it counts, also where it is new. */
+	/* An unrelated file still applies, even if it is new. */
 	snprintf(third, sizeof(third), "%s/15.conf", dropins);
 	write_file(third, "[reservation]\nuse = yes\n");
 	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), 0);
@@ -587,7 +588,7 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	assert_true(config->reservation.use);
 	config_free(config);
 
-	/* One that is new says nothing; pathd.conf itself must be right. */
+	/* An invalid drop-in without a backup is skipped, but pathd.conf itself must be valid. */
 	unlink(first);
 	snprintf(first, sizeof(first), "%s/30.conf", dropins);
 	write_file(first, "[sesion]\n");
@@ -601,7 +602,7 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	assert_int_equal(system(command), 0);
 }
 
-/* The help is a file that pathd would read, and says of every option what its default is. */
+/* The help text is a valid configuration file that shows the default of every option. */
 static void help_is_a_file(void **state)
 {
 	cleanup(config_freep) struct config *from_help = NULL;
@@ -632,7 +633,7 @@ static void options_of_the_other_plane_are_idle(void **state)
 	assert_string_equal(text, "coalesce, rr-min-io");
 	config_idle(config, "engine", text, sizeof(text));
 	assert_string_equal(text, "allow-second-user");
-	config_idle(config, "kernel", text, 12); /* cut, not written past */
+	config_idle(config, "kernel", text, 12); /* truncated to fit the buffer */
 	assert_string_equal(text, "coalesce, r");
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Who else manages disks, on a machine made of files. */
+/* Tests the detection of multipathd and iscsid, using a fake root directory. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -55,7 +55,7 @@ static void put_file(const char *root, const char *name, const char *text)
 	fclose(file);
 }
 
-/* A process that holds the lock of @name until it is ended. */
+/* Forks a process that holds a write lock on @name until it is killed. */
 static pid_t lock_file(const char *root, const char *name)
 {
 	char path[256];
@@ -106,7 +106,7 @@ static void a_lock_says_that_it_runs(void **state)
 
 	put_file(*state, "run/multipathd.pid", "12\n");
 	conflict_look(*state, &conflict);
-	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT); /* left behind, nobody holds it */
+	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT); /* stale, unlocked PID file */
 	pid = lock_file(*state, "run/multipathd.pid");
 	conflict_look(*state, &conflict);
 	end_process(pid);
@@ -115,10 +115,12 @@ static void a_lock_says_that_it_runs(void **state)
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "multipathd runs"));
 	assert_non_null(strstr(fault.text, "systemctl mask --now multipathd.socket"));
-	assert_non_null(strstr(fault.text, "plane = engine")); /* nothing was cut off */
+	assert_non_null(strstr(fault.text, "plane = engine")); /* the message is not truncated */
 }
 
-/* pathd's own program has the name and the socket of multipathd, and so have its clients. */
+/*
+ * pathd's replacement for multipathd uses the same socket and process name, and so do its clients.
+ */
 static void ours_is_none_of_them(void **state)
 {
 	struct conflict conflict;
@@ -128,7 +130,8 @@ static void ours_is_none_of_them(void **state)
 	put_file(*state, "proc/812/comm", "multipathd\n");
 	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
 	conflict_look(*state, &conflict);
-	assert_int_equal(conflict.multipathd, CONFLICT_RUNS); /* nobody holds the lock */
+	/* the replacement's lock is not held */
+	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
 	pid = lock_file(*state, CONFLICT_OWN_LOCK + 1);
 	conflict_look(*state, &conflict);
 	end_process(pid);
@@ -141,7 +144,7 @@ static void ours_is_none_of_them(void **state)
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
 }
 
-/* The service manager has the socket, and starts pathd's own. */
+/* The service manager owns the socket and would start pathd's replacement for multipathd. */
 static void what_took_its_place_may_wait(void **state)
 {
 	struct conflict conflict;
@@ -283,7 +286,7 @@ static void who_comes_later_is_named_with_the_remedy(void **state)
 	conflict_neighbours(*state, false, found);
 	assert_int_equal(found[0].code, -EBUSY);
 	assert_int_equal(found[1].code, -EBUSY);
-	assert_non_null(strstr(found[1].text, "daemon-reload")); /* nothing was cut off */
+	assert_non_null(strstr(found[1].text, "daemon-reload")); /* the message is not truncated */
 	put_file(*state, "etc/systemd/system/open-iscsi.service.d/pathd.conf", "[Service]\nExecStop=\n");
 	conflict_neighbours(*state, true, found);
 	assert_int_equal(found[0].code, 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The server: the protocol, clients that misbehave, events, and who may do what. */
+/* Tests for the control server: the protocol, misbehaving clients, events and access control. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -31,7 +31,7 @@
 struct question {
 	const char *method;
 	const char *parameters;
-	const char *path; /* JSON pointer into the answer */
+	const char *path; /* JSON pointer into the reply */
 	const char *text;
 };
 
@@ -162,9 +162,9 @@ static void many_calls_in_one_write_are_all_answered(void **state)
 	close(fd);
 }
 
-/* ---- while much happens ---- */
+/* ---- fairness under load ---- */
 
-#define OTHERS 4 /* that always have something to do */
+#define OTHERS 4 /* event sources that are always ready */
 
 static int on_other(sd_event_source *source, int fd, uint32_t events, void *turns)
 {
@@ -172,7 +172,7 @@ static int on_other(sd_event_source *source, int fd, uint32_t events, void *turn
 	return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
-/* One turn of the loop, and what was answered in it. */
+/* Runs one event loop iteration and returns true if it produced a reply on @fd. */
 static bool answered_in_turn(const struct fixture *fixture, int fd)
 {
 	char answer[1000];
@@ -205,7 +205,10 @@ static void a_call_goes_first_but_holds_up_nobody(void **state)
 		assert_false(answered_in_turn(fixture, fd));
 	send_question(fd);
 	assert_true(answered_in_turn(fixture, fd));
-	/* Who asks again at once waits for those that waited. */
+	/*
+	 * A client that calls again immediately queues behind the sources that were already
+	 * waiting.
+	 */
 	memset(turns, 0, sizeof(turns));
 	send_question(fd);
 	for (size_t i = 0; i < 100; i++) {
@@ -233,7 +236,7 @@ static void a_oneway_call_has_no_answer(void **state)
 		"{\"method\":\"org.pathd.RemoveTarget\",\"parameters\":{\"target\":\"iqn.a\"},"
 		"\"oneway\":true}");
 	assert_string_equal(fixture->manager.asked, "target_remove iqn.a");
-	/* The next call does not wait for it. */
+	/* The next call does not wait for the oneway call to complete. */
 	answer = fixture_ask(fixture, fd, "GetNode", NULL);
 	json_object_put(answer);
 	fake_done(&fixture->manager, NULL);
@@ -366,7 +369,7 @@ static void events_come_as_they_happen(void **state)
 	close(maps);
 }
 
-/* Each event is compared with all of it. */
+/* The filter is limited because each event is compared with every entry. */
 static void a_filter_has_a_bound(void **state)
 {
 	struct fixture *fixture = *state;
@@ -421,7 +424,7 @@ static void a_subscriber_that_does_not_read_is_dropped(void **state)
 	}
 	assert_string_equal(error, "dropped");
 	assert_true(got < sent);
-	/* The connection is as good as before. */
+	/* The connection remains usable. */
 	json_object_put(fixture_ask(fixture, slow, "GetNode", NULL));
 	close(slow);
 	close(quick);
@@ -434,7 +437,7 @@ static void answers_before_a_subscription_are_not_dropped_with_it(void **state)
 	struct json_object *answer;
 	char text[1001];
 
-	/* Answers that fill the socket's buffer and more, then a subscription that overflows. */
+	/* Queue more replies than the socket buffer holds, then overflow a subscription. */
 	for (size_t i = 0; i < 60; i++) {
 		fixture_write(fixture, fd,
 			      "{\"method\":\"org.varlink.service.GetInterfaceDescription\","
@@ -464,7 +467,7 @@ static void out_of_descriptors_turns_clients_away(void **state)
 	int client;
 	struct json_object *answer;
 
-	/* The client's own socket is made before the descriptors run out. */
+	/* Create the client's socket before the descriptors run out. */
 	client = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	for (; count < ARRAY_SIZE(fds); count++) {
 		fds[count] = dup(client);
@@ -506,7 +509,7 @@ static void the_socket_is_for_root_and_the_group(void **state)
 	assert_int_equal(file.st_mode & 07777, 0666);
 }
 
-/* A client of another user; the kernel notes who connects. */
+/* Connects as the user nobody. The kernel records the credentials at connect(). */
 static int connect_as_nobody(struct fixture *fixture)
 {
 	char path[128];
@@ -619,7 +622,7 @@ static void a_socket_left_behind_is_replaced(void **state)
 	char kept[160];
 	int fd;
 
-	/* As after kill -9: the file is there, nobody listens. */
+	/* As after kill -9, the socket file exists but has no listener. */
 	snprintf(path, sizeof(path), "%s/pathd.sock", fixture->folder);
 	snprintf(kept, sizeof(kept), "%s.kept", path);
 	assert_int_equal(link(path, kept), 0);
@@ -638,7 +641,7 @@ static void a_socket_left_behind_is_replaced(void **state)
 
 int main(void)
 {
-	const struct rlimit limit = { 512, 512 }; /* descriptors: for the test that uses all */
+	const struct rlimit limit = { 512, 512 }; /* for the test that uses up all descriptors */
 	const struct CMUnitTest tests[] = {
 		WITH_SERVER(who_we_are),
 		WITH_SERVER(what_is_not_there_is_named),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The methods: what they answer, and what they ask of the manager. */
+/* Tests for the control methods: their replies and the manager calls that they make. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -24,7 +24,7 @@
 #include "interface.h"
 #include "varlink-idl.h"
 
-/* ---- the table and the description say the same ---- */
+/* ---- the method table matches the interface description ---- */
 
 static void every_method_described_is_there_and_marked_alike(void **state)
 {
@@ -44,12 +44,12 @@ static void every_method_described_is_there_and_marked_alike(void **state)
 			fail_msg("%s is not described", method->name);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 struct question {
 	const char *method;
 	const char *parameters;
-	const char *path; /* JSON pointer into the answer */
+	const char *path; /* JSON pointer into the reply */
 	const char *text;
 };
 
@@ -136,9 +136,9 @@ enum end { NOW, LATER };
 struct command {
 	const char *method;
 	const char *parameters;
-	const char *asked; /* of the manager; NULL: refused before */
+	const char *asked; /* expected manager call; NULL: rejected before any call */
 	enum end end;
-	const char *path; /* with NULL asked: what the refusal says */
+	const char *path; /* if rejected: JSON pointer to the expected text */
 	const char *text;
 };
 
@@ -518,7 +518,7 @@ static void a_device_has_no_alias(void **state)
 	assert_non_null(strstr(answer_text(answer, "/parameters/reason"), "map rename"));
 	assert_string_equal(fixture->manager.asked, "");
 	json_object_put(answer);
-	/* One that is left of the other plane can be taken away. */
+	/* An alias that was set under the engine plane can still be removed. */
 	fixture_call(fixture, fd, "SetMapAlias", "{\"map\":\"data\"}");
 	assert_string_equal(fixture->manager.asked, "map_alias data -");
 	fake_done(&fixture->manager, NULL);
@@ -562,11 +562,11 @@ static void faults_become_errors_with_a_hint(void **state)
 		assert_string_equal(answer_text(answer, "/parameters/what"), "iqn.a");
 		assert_string_equal(answer_text(answer, "/parameters/reason"), "it did not work");
 		assert_true(strlen(answer_text(answer, "/parameters/hint")) > 0);
-		/* Most targets that refuse a login have never heard of the host. */
+		/* Most targets that reject a login do not know the host's initiator name. */
 		if (outcomes[i].code == -EACCES)
 			assert_non_null(strstr(answer_text(answer, "/parameters/hint"), "node show"));
 		json_object_put(answer);
-		/* Later is the same as at once. */
+		/* An asynchronous failure maps to the same error as an immediate one. */
 		fixture->manager.refuse.code = 0;
 		fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 		fake_done(&fixture->manager, &(struct fault){ .code = outcomes[i].code, .text = "no" });
@@ -577,7 +577,7 @@ static void faults_become_errors_with_a_hint(void **state)
 	close(fd);
 }
 
-/* It may be a target's own words that a reason repeats. */
+/* An error reason may quote text that a target sent. */
 static void what_targets_say_leaves_no_mark_on_a_screen(void **state)
 {
 	struct fixture *fixture = *state;
@@ -643,7 +643,7 @@ static void each_cause_has_an_error_and_a_remedy(void **state)
 	close(fd);
 }
 
-/* Programs tell by the code what became of each map. */
+/* Programs use the error code to determine the result for each map. */
 static void a_reservation_that_failed_has_its_code(void **state)
 {
 	struct fixture *fixture = *state;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The ids that corosync's answers make; they must never change, or nodes lose their keys. */
+/*
+ * Tests how cluster and node IDs are derived from corosync. The derivation must never change, or
+ * nodes lose their reservation keys.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -55,7 +58,7 @@ static void check_row(void **state)
 	assert_int_equal(node_id, row->node_id);
 }
 
-/* ---- a real one, of one node on the loopback device ---- */
+/* ---- a real single-node corosync on the loopback interface ---- */
 
 static const char configuration[] =
 	"system {\n state_dir: %s\n}\n"
@@ -96,7 +99,9 @@ static void a_running_corosync_is_asked(void **state)
 	int status = 0;
 	pid_t pid;
 
-	/* Built without it, or this machine has a cluster of its own. */
+	/*
+	 * Skip if pathd was built without corosync support, or if this host already runs corosync.
+	 */
 	if (result != -EAGAIN)
 		skip();
 	assert_non_null(mkdtemp(folder));

@@ -92,7 +92,7 @@ static void check_path(void **state)
 	assert_int_equal(address.port.host, row->host);
 }
 
-/* ---- words ---- */
+/* ---- sysfs and uevent strings ---- */
 
 static void test_states(void **state)
 {
@@ -152,7 +152,8 @@ static void test_wwids(void **state)
 	assert_string_equal(text, "naa.6001405abc");
 	assert_true(disk_wwid_format("20123", text, sizeof(text)));
 	assert_string_equal(text, "eui.0123");
-	assert_false(disk_wwid_format("3600-1a2b", text, sizeof(text))); /* with a target's number */
+	/* has a target-specific suffix */
+	assert_false(disk_wwid_format("3600-1a2b", text, sizeof(text)));
 	assert_false(disk_wwid_format("1234", text, sizeof(text)));
 	assert_false(disk_wwid_format("3", text, sizeof(text)));
 	assert_false(disk_wwid_format("3123456789012", text, sizeof(text)));
@@ -164,7 +165,8 @@ static void test_worldwide(void **state)
 	assert_true(disk_wwid_is_worldwide("naa.5000c500a1b2c3d4"));
 	assert_true(disk_wwid_is_worldwide("naa.2000000c50a1b2c3"));
 	assert_true(disk_wwid_is_worldwide("eui.0010a5b6c7d8e9f0"));
-	assert_false(disk_wwid_is_worldwide("naa.60000000000000000e00000000010001")); /* tgt's own */
+	/* tgt's default */
+	assert_false(disk_wwid_is_worldwide("naa.60000000000000000e00000000010001"));
 	assert_false(disk_wwid_is_worldwide("naa.3333333000002710"));
 	assert_false(disk_wwid_is_worldwide("eui.0000000000000001"));
 	assert_false(disk_wwid_is_worldwide("t10.ATA     SOMETHING"));

@@ -22,10 +22,10 @@ struct rig {
 	struct sd_event *event;
 	struct crew *crew;
 	struct crew_lane lanes[64];
-	sem_t gate; /* stuck jobs wait for it */
+	sem_t gate; /* stuck jobs wait on this */
 	unsigned int order[128];
 	unsigned int done, ended;
-	unsigned int running, most; /* with the lock */
+	unsigned int running, most; /* protected by the lock */
 	pthread_mutex_t lock;
 };
 
@@ -156,7 +156,7 @@ static void test_end(void **state)
 	sem_post(&rig->gate);
 	crew_free(rig->crew, 10000);
 	rig->crew = NULL;
-	/* None was begun after the end had come, none was forgotten. */
+	/* All four jobs were reported as ended by crew_free(); none completed normally. */
 	assert_int_equal(rig->done, 0);
 	assert_int_equal(rig->ended, 4);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* New requests for disks, on a machine that is a table in place of sysfs. */
+/*
+ * Tests the reallocation of a disk's block requests by switching its I/O scheduler. A table
+ * replaces sysfs.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,11 +39,11 @@ static struct {
 	struct machine_disk disks[HOSTS][LUNS];
 	unsigned int begun[HOSTS];
 	unsigned int at_it[HOSTS];
-	unsigned int meet; /* so many disks of a host wait for each other */
-	bool both;         /* disks of both hosts took nothing at the same time */
+	unsigned int meet; /* this many disks of a host wait for each other */
+	bool both;         /* disks of both hosts were switched concurrently */
 } machine = { .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER };
 
-/* ---- in the place of the machine ---- */
+/* ---- fake clock and sysfs ---- */
 
 int clock_nanosleep(clockid_t clock, int flags, const struct timespec *until, struct timespec *left)
 {
@@ -76,7 +79,7 @@ bool sysfs_read_attribute(const struct disk_address *address, const char *file, 
 	return true;
 }
 
-/* The lock is held. */
+/* Records the start of a scheduler switch and waits for the others. The caller holds the lock. */
 static void begin(unsigned int host)
 {
 	struct timespec until;
@@ -113,7 +116,7 @@ int sysfs_write_attribute(const struct disk_address *address, const char *file, 
 	return 0;
 }
 
-/* ---- the rig ---- */
+/* ---- fixture ---- */
 
 static int set_up(void **state)
 {
@@ -165,7 +168,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Each disk of the host once. */
+/* Requests one reallocation for each disk of the host. */
 static void renew_host(struct disks *disks, uint32_t host)
 {
 	disks_renew(disks, &(struct disk_port){ .host = host });
@@ -208,7 +211,7 @@ static void a_disk_without_a_scheduler_is_lent_one_while_it_is_below_a_map(void 
 	disks_end_loans(*state, &(struct disk_port){ .host = 0 });
 	await_end(*state);
 	assert_string_equal(disk->scheduler, "none");
-	assert_int_equal(machine.disks[0][2].renewed, 2); /* which had one of its own */
+	assert_int_equal(machine.disks[0][2].renewed, 2); /* it keeps its own scheduler */
 }
 
 static void a_disk_that_is_used_as_it_is_stays_without_a_scheduler(void **state)
@@ -223,7 +226,7 @@ static void a_disk_that_is_used_as_it_is_stays_without_a_scheduler(void **state)
 	assert_int_equal(disk->renewed, 0);
 }
 
-/* Who takes its scheduler away waits for commands that do not end. */
+/* Removing the scheduler of a blocked disk would wait for commands that do not complete. */
 static void a_disk_that_is_lost_again_is_left_alone(void **state)
 {
 	machine.disks[0][1].blocked = true;
@@ -242,7 +245,9 @@ static void a_loss_while_a_disk_is_renewed_renews_it_again(void **state)
 	assert_int_equal(machine.disks[0][1].renewed, 2);
 }
 
-/* Thousands of disks have minutes for it, and no map may lose two paths at a time. */
+/*
+ * Thousands of disks must be done within minutes, and no map may lose two paths at the same time.
+ */
 static void disks_of_one_session_are_renewed_together_and_of_two_are_not(void **state)
 {
 	machine.meet = LUNS;

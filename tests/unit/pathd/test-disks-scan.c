@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Commands that wait for scans, of a host that this machine does not have. */
+/* Tests the timeout of commands that wait for a LUN scan. The SCSI host does not exist. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,7 +44,7 @@ static void on_answer(struct plane_command *command, const struct plane_result *
 	sd_event_now(event, CLOCK_MONOTONIC, &container_of(command, struct asked, command)->answered_us);
 }
 
-/* Its scan ends when the gate is opened. */
+/* Submits a command whose scan cannot complete until the test posts the gate semaphore. */
 static void ask(struct disks *disks, struct crew_job *job, struct asked *asked, uint64_t lun)
 {
 	*job = (struct crew_job){ .run = wait_at_gate, .done = on_passed };
@@ -83,7 +83,7 @@ static void the_wait_for_scans_of_others_does_not_count(void **state)
 	usleep(FIRST_SCAN_US);
 	sem_post(&gate);
 	await_answer(&first);
-	await_answer(&second); /* a scan that hangs is not waited for */
+	await_answer(&second); /* times out because its scan hangs */
 	assert_int_equal(first.answered_us - begun_us, FIRST_SCAN_US);
 	assert_int_equal(second.answered_us - first.answered_us, (TIMEOUT_MS + GRACE_MS) * 1000);
 

@@ -71,7 +71,7 @@ static const struct row rows[] = {
 	{ "time is out", { .host_status = 3 }, PLANE_OUTCOME_TIMEOUT, 0, 0, 0 },
 	{ "time is out, says the driver", { .driver_status = 6 }, PLANE_OUTCOME_TIMEOUT, 0, 0, 0 },
 	{ "damaged", { .host_status = 6 }, PLANE_OUTCOME_DIGEST, 0, 0, 0 },
-	/* The session ended: whether the command had been sent is not known. */
+	/* The session failed, so it is unknown whether the command was sent. */
 	{ "no connection", { .host_status = 1, .dxfer_len = 8 }, PLANE_OUTCOME_LOST, 0, 0, 0 },
 	{ "the transport was disrupted", { .host_status = 0x0e }, PLANE_OUTCOME_LOST, 0, 0, 0 },
 	{ "the transport fails fast", { .host_status = 0x0f }, PLANE_OUTCOME_LOST, 0, 0, 0 },

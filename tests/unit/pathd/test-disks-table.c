@@ -75,7 +75,7 @@ static void test_find(void **state)
 	empty(&table);
 }
 
-/* The number of a device that went is another one's then. */
+/* The kernel reuses the device number of a removed disk. */
 static void test_device_moves(void **state)
 {
 	struct disk_table table;
@@ -97,7 +97,7 @@ static void test_device_moves(void **state)
 	empty(&table);
 }
 
-/* Chains stay short: linear costs for thousands. */
+/* Hash chains must stay short, so that the total cost is linear for thousands of disks. */
 static void test_chains(void **state)
 {
 	struct disk_table table;

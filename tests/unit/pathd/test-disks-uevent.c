@@ -18,7 +18,7 @@
 
 struct row {
 	const char *name;
-	const char *text; /* with | for a zero byte, and one more at its end */
+	const char *text; /* '|' represents a NUL; a final NUL is appended */
 	int result;
 	enum uevent_action action;
 	enum uevent_subject subject;
@@ -93,7 +93,7 @@ static void check_row(void **state)
 	assert_string_equal(uevent.name, strrchr(uevent.path, '/') + 1);
 }
 
-/* Every beginning of a message is decoded within its own bytes; the sanitizer watches. */
+/* Decoding a truncated message must not read beyond its end. The sanitizer checks this. */
 static void test_cut_short(void **state)
 {
 	char whole[512];

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * What is done to get from one table to another. Tables are written as groups in brackets of
- * devices 8:16 = a, 8:32 = b, …; x behind one: out; * behind a bracket: the group in use; first q:
- * queueing; then policy.
+ * Tests which table loads and messages turn the current dm table into the desired one.
+ *
+ * Table notation: each path group is in brackets, with the devices a = 8:16, b = 8:32 and so on. An
+ * x after a device marks it as failed, and a * after a group marks the current group. A leading q
+ * means queue_if_no_path. A trailing word selects a policy or another property.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -145,7 +147,7 @@ static void check_row(void **state)
 	assert_string_equal(text, row->messages);
 	if (change.load != DM_LOAD_NONE)
 		return;
-	/* Obeyed, nothing is left to do. */
+	/* After the messages are applied, no difference remains. */
 	for (size_t i = 0; i < change.message_count; i++)
 		dm_change_note(have, &change.messages[i]);
 	dm_change_find(want, have, &change);

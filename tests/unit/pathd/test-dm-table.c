@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tables: what is built of a published map, and what is read of the kernel's (and multipathd's). */
+/* Tests building dm-multipath tables, and parsing those of the kernel and of multipathd. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,12 +15,12 @@
 #include "kernel/dm/table.h"
 #include "kernel/maps.h"
 
-/* ---- building: paths are written GROUP, then x for one that is not usable ---- */
+/* ---- building: each path is its group number, followed by x if it is unusable ---- */
 
 struct build_row {
 	const char *name;
 	const char *policy;
-	const char *paths; /* of device 8:16, 8:32, … */
+	const char *paths; /* devices 8:16, 8:32 and so on */
 	bool queue;
 	const char *text;
 };
@@ -137,13 +137,13 @@ static void the_largest_table_fits(void **state)
 	assert_same(table, read);
 }
 
-/* ---- reading ---- */
+/* ---- parsing ---- */
 
 struct parse_row {
 	const char *name;
 	const char *text;
 	int result;
-	const char *again; /* as pathd would write it; NULL: not plain */
+	const char *again; /* as pathd formats it; NULL: the table is not plain */
 };
 
 static const struct parse_row parses[] = {
@@ -231,7 +231,7 @@ struct status_row {
 	const char *text;
 	int result;
 	uint32_t current;
-	const char *paths; /* A or F, the fail count and the load of each */
+	const char *paths; /* for each path: A or F, fail count, load */
 };
 
 static const struct status_row statuses[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* pathctl doctor on machines made of files: every line of its report. */
+/* Tests every line of the `pathctl doctor` report, using fake root directories. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -84,9 +84,9 @@ static void set_mode(const char *root, const char *name, mode_t mode)
 	assert_int_equal(chmod(path, mode), 0);
 }
 
-/* ---- machines ---- */
+/* ---- fake hosts ---- */
 
-/* Everything is there for the kernel plane, nothing is wrong. */
+/* Creates a healthy host that meets all requirements of the kernel plane. */
 static void put_good_machine(const char *root)
 {
 	static const char *const folders[] = {
@@ -111,7 +111,9 @@ static void put_good_machine(const char *root)
 	put(root, "sys/module/dm_multipath/parameters/queue_if_no_path_timeout_secs", "0\n");
 }
 
-/* A session of ours with one disk, below a map of two. */
+/*
+ * Creates a session with one disk, which belongs to a map with two paths. @mark is its ifacename.
+ */
 static void put_session(const char *root, const char *mark)
 {
 	put(root, SESSION "/iscsi_session/session1/ifacename", mark);
@@ -136,7 +138,7 @@ struct daemon {
 	char path[96];
 	int listener;
 	pthread_t thread;
-	const char *const *answers; /* to one call each; NULL ends them */
+	const char *const *answers; /* one reply per call; NULL-terminated */
 };
 
 static void *serve(void *owner)
@@ -333,7 +335,7 @@ static void long_recovery_timeout_for_a_plain_disk_causes_no_warning(void **stat
 #define SESSION_FROM(from, portal) \
 	"{\"target\":\"t\",\"portal\":\"" portal "\",\"tag\":1,\"from\":\"" from "\",\"interface\":\"" from "\"}"
 
-/* eth0.7 and br0 fail with eth0; bond0 only with both of its cards. */
+/* eth0.7 and br0 depend on eth0. bond0 fails only if both of its NICs fail. */
 static void put_network(const char *root)
 {
 	put(root, "sys/class/net/eth0/device/", "");
@@ -664,7 +666,7 @@ static void rights_and_rules_that_do_not_fit(void **state)
 	      "go= /var/lib/pathd/secret.key`\n");
 }
 
-/* What checks take for the default is the default. */
+/* The defaults that the checks assume must equal the daemon's defaults. */
 static void settings_are_those_of_the_daemon(void **state)
 {
 	struct settings settings;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The table of events that the journal's catalog is made of. */
+/* Tests for the event table, from which the journal catalog is generated. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

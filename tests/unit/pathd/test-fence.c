@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The fence agent as Pacemaker calls it, against a daemon of a few lines: what it asks, how it
- * ends, and above all when it does not say that a node is off.
+ * Tests the fence agent as Pacemaker calls it, against a fake daemon: the calls that it makes, its
+ * exit status and, most importantly, the cases in which it must not report a node as off.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -43,12 +43,12 @@
 
 struct row {
 	const char *name;
-	const char *given; /* on standard input */
+	const char *given; /* standard input */
 	struct fake_answer answers[FAKE_ANSWERS_MAX];
 	enum fence_status status;
 	const char *out;
 	const char *errors;
-	const char *calls; /* what one of them contains; NULL: nobody is asked */
+	const char *calls; /* substring of the calls; NULL: no call is made */
 };
 
 static const struct row rows[] = {
@@ -409,7 +409,7 @@ static void check_row(void **state)
 	run_free(&run);
 }
 
-/* Who would be fenced in the place of the one that is meant? */
+/* With an ambiguous node list, the agent could fence the wrong node. */
 static void doubtful_names_fence_nobody(void **state)
 {
 	static const struct {
@@ -433,7 +433,7 @@ static void doubtful_names_fence_nobody(void **state)
 	}
 }
 
-/* What corosync-cmapctl prints; the position in the list is not the id. */
+/* Fake corosync-cmapctl. A node's index in the list is not its ID. */
 static const char corosync[] = "#!/bin/sh\n"
 			       "[ \"$1\" = nodelist. ] && cat <<E\n"
 			       "nodelist.local_node_pos (u32) = 0\n"
@@ -455,9 +455,12 @@ static void corosync_names_nodes(void **state)
 		{ "action=off\nplug=alpha\n", FENCE_DONE, "\"node\":12}" },
 		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, "\"node\":12}" },
 		{ "action=off\nplug=12\n", FENCE_DONE, "\"node\":12}" },
-		/* Its place in the list. */
+		/* 1 is a list index, not a node ID. */
 		{ "action=off\nplug=1\n", FENCE_FAILED, "1 is neither a name nor an id" },
-		/* An id made from an address: too large, and cutting it could name another node. */
+		/*
+		 * An ID derived from an address is too large, and truncating it could select
+		 * another node.
+		 */
 		{ "action=off\nplug=10.0.0.2\n", FENCE_FAILED, "node 10.0.0.2: " },
 	};
 	static const struct fake_answer answers[FAKE_ANSWERS_MAX] = {

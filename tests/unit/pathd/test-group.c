@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Groups of the configuration, and a name service that hangs. */
+/* Tests the lookup of configured user groups, including a name service that hangs. */
 #include <errno.h>
 #include <grp.h>
 #include <pthread.h>
@@ -15,11 +15,11 @@
 #include "state/group.h"
 #include "state/pool.h"
 
-#define SOON_MS 60000 /* a bound for a broken look-up, not a measure */
+#define SOON_MS 60000 /* only bounds a broken lookup */
 
-static pthread_mutex_t service = PTHREAD_MUTEX_INITIALIZER; /* held: it hangs */
+static pthread_mutex_t service = PTHREAD_MUTEX_INITIALIZER; /* lookups hang while it is held */
 
-/* In libc's place. */
+/* Replaces the C library's function. */
 int getgrnam_r(const char *name, struct group *group, char *text, size_t size,
 	       struct group **found)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The table of the manager, and units found by what they show. */
+/* Tests for the hash table, and for the index of LUNs by designator and serial number. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,7 +46,7 @@ static void what_is_in_is_found_and_what_was_taken_out_is_not(void **state)
 		hash_remove(&hash, &objects[i].node);
 	for (size_t i = 0; i < OBJECTS; i++)
 		assert_ptr_equal(find(&hash, i), i % 3 == 0 ? NULL : &objects[i]);
-	assert_true(hash.bucket_count >= OBJECTS / 4); /* it has grown */
+	assert_true(hash.bucket_count >= OBJECTS / 4); /* the table has grown */
 	hash_clear(&hash);
 	assert_null(find(&hash, 1));
 	free(objects);

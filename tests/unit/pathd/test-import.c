@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What an import takes of open-iscsi's and multipath-tools' files, on machines made of files. */
+/* Tests the import of open-iscsi and multipath-tools configuration, using fake root directories. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -70,7 +70,7 @@ static void put_node(const char *root, const char *address, const char *lines)
 	put_file(root, name, text);
 }
 
-/* The file that an import comes to; the daemon takes it. */
+/* Runs the import, asserts that the daemon accepts the resulting file, and returns its text. */
 static char *import(const char *root, struct plan *plan)
 {
 	struct config *config = NULL;
@@ -100,12 +100,12 @@ static void assert_told(const struct plan *plan, enum plan_verdict verdict, cons
 	fail_msg("%u: %s: %s: is not told", verdict, what, how);
 }
 
-/* ---- one option each ---- */
+/* ---- single options ---- */
 
 struct row {
 	const char *given;
 	enum plan_verdict verdict;
-	const char *wanted; /* PLAN_TAKEN: in the file; else in why not */
+	const char *wanted; /* substring of the file (PLAN_TAKEN) or of the explanation */
 };
 
 static const struct row node_rows[] = {
@@ -254,7 +254,7 @@ static void options_of_maps(void **state)
 	}
 }
 
-/* ---- the whole ---- */
+/* ---- complete configurations ---- */
 
 static void portals_of_a_target_are_one_login(void **state)
 {
@@ -274,7 +274,10 @@ static void portals_of_a_target_are_one_login(void **state)
 		strstr(text, LOGIN "portal = 192.0.2.10:3260\nportal = [2001:db8::5]:3260\n"));
 }
 
-/* A login at 192.0.2.@host by the iface san@way. @sid: of its session in the kernel; 0: none */
+/*
+ * Creates a node record for the portal 192.0.2.<host> and the iface san<iface_number>. If @sid is
+ * not 0, also creates a kernel session with that ID.
+ */
 static void put_bound(const char *root, int host, int way, int sid)
 {
 	char name[256], text[512];
@@ -326,7 +329,7 @@ static void interfaces_are_taken_where_each_leads_to_each_portal(void **state)
 	assert_false(binds(*state));
 	put_bound(*state, 11, 2, 2);
 	assert_false(binds(*state));
-	put_bound(*state, 10, 2, 0); /* as discovery makes them on two subnets */
+	put_bound(*state, 10, 2, 0); /* discovery creates these on two subnets */
 	put_bound(*state, 11, 1, 0);
 	assert_false(binds(*state));
 	put_bound(*state, 10, 2, 3);
@@ -366,9 +369,10 @@ static void secrets_have_files_of_their_own(void **state)
 	for (size_t i = 0; i < plan.line_count; i++)
 		assert_null(strstr(plan.lines[i].how, "secretsecret"));
 	assert_int_equal(plan.secret_count, 2);
-	assert_string_equal(plan.secrets[0].text, "0x3078736563726574736563726574"); /* itself */
+	/* the literal text, hex-encoded */
+	assert_string_equal(plan.secrets[0].text, "0x3078736563726574736563726574");
 	put_file(*state, "etc/pathd/pathd.conf", "");
-	for (int i = 0; i < 2; i++) /* repeated without harm */
+	for (int i = 0; i < 2; i++) /* writing is idempotent */
 		assert_int_equal(import_write(&plan, *state, NULL), 0);
 	snprintf(path, sizeof(path), "%s%s.target-secret", (char *)*state, folder);
 	assert_int_equal(stat(path, &status), 0);
@@ -429,7 +433,7 @@ static void put_session(const char *root, const char *iface, const char *secret)
 	put_file(root, "sys/class/iscsi_session/session3/password_in", "(null)\n");
 }
 
-/* All is taken, with this secret and no other. */
+/* Asserts that the login is imported completely, with @secret as its only secret. */
 static void assert_logs_in(const char *root, const char *secret)
 {
 	cleanup(plan_free) struct plan plan = { 0 };

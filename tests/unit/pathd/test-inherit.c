@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What a daemon gets of the early one. */
+/* Tests how the main daemon inherits logins from the early-boot instance. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +28,7 @@ struct folder {
 
 struct fixture {
 	struct folder early, heir;
-	struct store_image image; /* the heir's, after inherit() */
+	struct store_image image; /* the successor's state after inherit() */
 };
 
 static void open_folder(struct folder *folder, uint32_t host_random)
@@ -79,7 +79,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* @secret: NULL: no CHAP; @boot: "": persistent */
+/* A NULL @secret means no CHAP. An empty @boot makes the login persistent. */
 static void add_login(struct folder *folder, uint16_t slot, const char *host, const char *secret, const char *boot)
 {
 	struct store_change puts[] = {
@@ -102,7 +102,10 @@ static void add_login(struct folder *folder, uint16_t slot, const char *host, co
 	assert_int_equal(store_apply(folder->store, puts, 2, NULL), 0);
 }
 
-/* The heir's logins: "SLOT HOST KIND SECRET ISID; " with the ISID as its host's part and its number. */
+/*
+ * Inherits the logins and returns those of the successor, each as "SLOT HOST KIND SECRET ISID; ".
+ * ISID is the last byte of the host's random part, a slash, and the last byte of the qualifier.
+ */
 static const char *inherit(struct fixture *fixture)
 {
 	static char text[400];
@@ -142,7 +145,7 @@ static void logins_last_for_this_boot_with_secret_and_isid(void **state)
 	add_login(&fixture->early, 1, "10.0.0.2", NULL, "");
 	assert_string_equal(inherit(fixture), both);
 	assert_string_equal(fixture->image.node.name, HOST);
-	assert_string_equal(inherit(fixture), both); /* after a crash */
+	assert_string_equal(inherit(fixture), both); /* repeated, as after a crash */
 }
 
 static void a_host_keeps_its_own_name(void **state)
@@ -195,7 +198,10 @@ static void who_authenticates_does_not_fall_back_to_less(void **state)
 	assert_string_equal(inherit(fixture), "0 10.0.0.1 persistent secretsecret1 ea/0; ");
 }
 
-/* The firmware has named them in another order. Those of the boot before end with the start. */
+/*
+ * The firmware listed the portals in a different order. Logins of the previous boot are removed
+ * when the daemon starts.
+ */
 static void isids_may_change_their_slots(void **state)
 {
 	struct fixture *fixture = *state;

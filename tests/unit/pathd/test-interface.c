@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which interface is meant, and which have a portal on their link. The loopback interface is everywhere. */
+/*
+ * Tests resolving a name or address to a network interface, and finding the interfaces that reach a
+ * portal without a router. The tests use the loopback interface, which exists on every host.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +21,7 @@ struct row {
 	const char *name;
 	const char *from;
 	int code;
-	const char *says; /* the interface, or a part of the fault */
+	const char *says; /* interface name, or substring of the error */
 };
 
 static const struct row rows[] = {
@@ -71,7 +74,7 @@ static void a_socket_is_bound(void **state)
 	assert_string_equal(name, "lo");
 }
 
-/* ---- links ---- */
+/* ---- on-link routes ---- */
 
 static const char routes4[] =
 	"Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"

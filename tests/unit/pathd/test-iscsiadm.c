@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * iscsiadm as programs call it: what it asks the daemon, its exit status, and its output to the letter.
+ * Tests the iscsiadm front end as programs call it: its daemon calls, exit status and exact output.
  * Source of the formats: iscsiadm 2.1.8.
  */
 #include <errno.h>
@@ -54,13 +54,13 @@
 
 struct row {
 	const char *name;
-	const char *before; /* commands that make the records, each with ';' behind */
+	const char *before; /* setup commands, each terminated by ';' */
 	const char *line;
 	struct fake_answer answers[FAKE_ANSWERS_MAX];
 	int status;
-	const char *out;    /* all of it */
-	const char *errors; /* what it contains; "": nothing was said */
-	const char *calls;  /* what they contain */
+	const char *out;    /* complete standard output */
+	const char *errors; /* substring of standard error; "": must be empty */
+	const char *calls;  /* substring of the daemon calls */
 };
 
 #define NEW "-m node -T " T " -p 192.0.2.10:3260,1 -o new;"
@@ -482,7 +482,7 @@ static const struct row rows[] = {
 	  "\"from\":[\"ens1f0\"]" },
 };
 
-/* Words between blanks. */
+/* Splits @line at spaces and runs iscsiadm with these arguments. */
 static int run(const char *line, FILE *out, FILE *errors)
 {
 	char text[1024];
@@ -542,7 +542,7 @@ static void check_row(void **state)
 	free(calls);
 }
 
-/* ---- a rescan ---- */
+/* ---- rescan ---- */
 
 #define DISK "class/scsi_host/host7/device/session3/target7:0:0/7:0:0:1"
 
@@ -580,19 +580,19 @@ static void check_scan(const char *which, const char *expected)
 	}
 	assert_string_equal(said, expected);
 	snprintf(text, sizeof(text), "grep -qx 1 %s/" DISK "/rescan", folder);
-	assert_int_equal(system(text), 0); /* its size is read anew */
+	assert_int_equal(system(text), 0); /* the disk's capacity is reread */
 	snprintf(text, sizeof(text), "rm -r %s", folder);
 	assert_int_equal(system(text), 0);
 }
 
-/* Where pathd has only what was scanned for, whoever rescans means everything. */
+/* If a session attaches only explicitly requested LUNs, a rescan must scan for all LUNs. */
 static void a_rescan_finds_all_units(void **state)
 {
 	check_scan("3", "- - -\n");
-	check_scan("4", ""); /* pathd has them all */
+	check_scan("4", ""); /* pathd already attaches all LUNs of this session */
 }
 
-/* ---- as callers take a session's line apart ---- */
+/* ---- parsing of session lines by callers ---- */
 
 static void an_address_may_be_written_in_full(void **state)
 {
@@ -610,9 +610,9 @@ static void callers_read_a_session(void **state)
 	static const char line[] = "tcp: [3] 192.0.2.10:3260,1 " T " (non-flash)";
 	static const struct {
 		const char *pattern;
-		const char *third; /* group 3 */
+		const char *third; /* expected match of group 3 */
 	} patterns[] = {
-		/* Proxmox: a fifth word must be there */
+		/* Proxmox requires a fifth field. */
 		{ "^tcp: +\\[([^ ]+)\\] +([^ ]+:[0-9]+),[0-9]+ +([^ ]+) +[^ ]", T },
 		/* libvirt */
 		{ "^([a-z]+): \\[([0-9]+)\\] +[^ ]+ +([^ ]+) +.*$", T },
@@ -634,7 +634,7 @@ static void callers_read_a_session(void **state)
 	}
 }
 
-/* ---- statuses ---- */
+/* ---- exit statuses ---- */
 
 static void faults_have_their_status(void **state)
 {
@@ -668,9 +668,12 @@ static void faults_have_their_status(void **state)
 	}
 }
 
-/* ---- a daemon that hangs ---- */
+/* ---- unresponsive daemon ---- */
 
-/* Earlier callers fill its queue, though they left: the next one's connect() would wait for ever. */
+/*
+ * Connections of earlier callers fill the listen backlog even after they are closed, so a blocking
+ * connect() would wait indefinitely.
+ */
 static void a_full_queue_holds_up_nobody(void **state)
 {
 	char path[] = "/tmp/iscsiadm-test-XXXXXX";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which ISID a session gets. */
+/* Tests the assignment of ISIDs to sessions. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,7 +29,10 @@ static void slot_by_slot(void **state)
 	assert_int_equal(isids_choose(isids, NODE, DISK, 1, &second, &is_new), 0);
 	assert_false(iscsi_isid_equal(&first.isid, &second.isid));
 
-	/* Not stored yet, as when the disk was full: the caller must try again. */
+	/*
+	 * The ISID is not stored yet, as after a full disk, so the caller must try to store it
+	 * again.
+	 */
 	assert_int_equal(isids_choose(isids, NODE, DISK, 0, &again, &is_new), 0);
 	assert_true(is_new);
 	assert_true(iscsi_isid_equal(&first.isid, &again.isid));
@@ -56,7 +59,7 @@ static void targets_share_slot_numbers(void **state)
 
 static void stored_ones_stay(void **state)
 {
-	/* As an older host random, or another way of choosing, would have left them. */
+	/* These ISIDs could stem from an earlier host random value or another assignment scheme. */
 	static const struct store_isid stored[] = {
 		{ NODE, DISK, 0, { { 0x80, 1, 2, 3, 0, 9 } } },
 		{ NODE, DISK, 7, { { 0x80, 0, 0, 5, 0, 1 } } },
@@ -68,7 +71,7 @@ static void stored_ones_stay(void **state)
 	assert_int_equal(isids_choose(isids, NODE, DISK, 0, &out, &is_new), 0);
 	assert_false(is_new);
 	assert_memory_equal(&out.isid, &stored[0].isid, sizeof(out.isid));
-	/* What slot 1 would get is slot 7's: it takes the next. */
+	/* Slot 7 already has the default ISID of slot 1, so slot 1 gets the next one. */
 	assert_int_equal(isids_choose(isids, NODE, DISK, 1, &out, &is_new), 0);
 	assert_true(is_new);
 	assert_memory_equal(out.isid.bytes, "\x80\x00\x00\x05\x00\x02", 6);
@@ -100,7 +103,7 @@ static void what_the_kernel_has_is_kept(void **state)
 	isids_free(isids);
 }
 
-/* People write numbers of sessions down. */
+/* Administrators record session numbers, so the numbers must be stable. */
 static void a_slot_has_one_number_under_all_names(void **state)
 {
 	static const struct store_isid stored[] = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What of a published table device-mapper can have, in rows. */
+/* Table-driven tests of which paths of a published map go into the device-mapper table. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,20 +15,20 @@
 
 #define PATHS 3
 
-/** One path before: what is known of it. */
+/** The state of one path before the table is built. */
 struct known {
 	bool usable, admitted;
 	dev_t device;
 	uint64_t sectors;
-	bool listed; /* in the table before */
+	bool listed; /* was in the previous table */
 };
 
 struct row {
 	const char *name;
 	struct known paths[PATHS];
 	uint64_t wanted, present;
-	uint64_t size;        /* of the table */
-	const char *expected; /* for each path: A usable, F failed, - left out */
+	uint64_t size;        /* expected size of the table */
+	const char *expected; /* for each path: A usable, F failed, - omitted */
 };
 
 #define GOOD(device_, sectors_) { true, true, device_, sectors_, true }
@@ -64,7 +64,7 @@ static const struct row rows[] = {
 	  { GOOD(1, 50), GOOD(2, 50), { true, false, 3, 100, true } }, 50, 100, 50, "AAF" },
 };
 
-/* The same where keys count: a load starts all paths of a table. */
+/* Cases for maps with reservations, where it matters that a table load activates all paths. */
 static const struct row guarded_rows[] = {
 	{ "protected: a path comes when it is let in",
 	  { GOOD(1, 100), { false, true, 2, 100, false } }, 100, 100, 100, "A--" },
@@ -145,7 +145,8 @@ static void a_size_is_asked_once(void **state)
 	assert_false(kernel_path_ask_size(&path, 100, 5));
 	assert_true(kernel_path_ask_size(&path, 200, 5));
 	assert_false(kernel_path_ask_size(&path, 200, 5));
-	assert_true(kernel_path_ask_size(&path, 200, 6)); /* another login: it may be there now */
+	/* the size may be available after a new login */
+	assert_true(kernel_path_ask_size(&path, 200, 6));
 	assert_true(kernel_path_ask_size(&path, 300, 6));
 	path.reachable = false;
 	assert_false(kernel_path_ask_size(&path, 400, 6));

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What sessions, disks and maps tell each other through the kernel plane, and in which order. */
+/*
+ * Tests of the calls and events that the kernel data plane passes between sessions, disks and maps,
+ * and of their order.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +20,7 @@
 
 #include "kernel-rig.h"
 
-#define SECTORS 800 /* of the rig's maps */
+#define SECTORS 800 /* size of the rig's maps */
 
 static struct rig rig;
 static struct plane_path paths[4];
@@ -38,7 +41,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Sessions 1 and 2 on nexus 1 and 2, disks 1 and 2, map 1 over both. */
+/* Create sessions 1 and 2 on nexus 1 and 2, disks 1 and 2, and map 1 with both disks. */
 static int set_up_map(void **state)
 {
 	struct fault fault = { 0 };
@@ -166,7 +169,7 @@ static void a_session_is_attached_once(void **state)
 	rig_attach(&rig, 1, 2);
 }
 
-/* ---- many sessions ---- */
+/* ---- login bursts ---- */
 
 static void new_sessions_wait_for_the_last_of_many(void **state)
 {
@@ -253,7 +256,7 @@ static void lost_io_is_held_until_old_writes_are_over(void **state)
 	rig_heard(&rig, "fail 1; down 1 lost; ");
 	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, luns, 2), 1);
 	assert_int_equal(luns[0], 5);
-	plane_kernel.session_proven(rig.plane, 1, 1, &lun); /* others may not be over */
+	plane_kernel.session_proven(rig.plane, 1, 1, &lun); /* other LUNs may not be drained */
 	rig_heard(&rig, "");
 	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
 	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; ");
@@ -312,7 +315,7 @@ static void a_long_hold_is_made_longer_in_time(void **state)
 	rig_run(&rig, 4499);
 	rig_heard(&rig, "fail 1; down 1 lost; ");
 	rig_run(&rig, 1);
-	rig_heard(&rig, "hold what 1 lost for 16 s; "); /* not longer: the daemon may end */
+	rig_heard(&rig, "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
 }
 
 static void a_barrier_that_takes_long_gets_its_turn(void **state)
@@ -341,12 +344,12 @@ static void a_barrier_that_ends_leaves_that_of_another_unit(void **state)
 	plane_kernel.session_proven(rig.plane, 1, 1, &lun);
 	rig_heard(&rig, "depth 102:5: 32; ");
 	rig_run(&rig, 1000);
-	rig_heard(&rig, "depth 102:6: 1; "); /* for paths that came meanwhile */
+	rig_heard(&rig, "depth 102:6: 1; "); /* for paths added in the meantime */
 	plane_kernel.session_barrier(rig.plane, 1, 6, false);
 	rig_heard(&rig, "depth 102:6: 32; ");
 }
 
-/* The kernel would leave it so, and the next start may be far. */
+/* The kernel would keep the reduced queue depth, and the daemon may not restart soon. */
 static void a_daemon_that_ends_gives_paths_their_depth_back(void **state)
 {
 	rig.disks[0].writes = true;
@@ -363,7 +366,7 @@ static void lost_io_that_is_not_held_is_told(void **state)
 {
 	const struct fault fault = { .code = -EMFILE, .text = "no socket" };
 
-	rig.sessions_events->not_held(rig.owner, 1, &fault); /* nothing is lost */
+	rig.sessions_events->not_held(rig.owner, 1, &fault); /* no I/O is unacknowledged yet */
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	rig.sessions_events->not_held(rig.owner, 1, &fault);
@@ -430,14 +433,14 @@ static void a_blocked_map_has_no_path_and_queues_nothing(void **state)
 	rig_up(&rig, 1, 3);
 	paths[0].nexus = 3;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "table 1: FF; "); /* also what comes back */
+	rig_heard(&rig, "table 1: FF; "); /* also applies to a recovered path */
 	config.blocked = false;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
 	rig_heard(&rig, "table 1: AA; ");
 	assert_int_equal(rig.given[1].no_path, PLANE_NO_PATH_QUEUE);
 }
 
-/* I/O to a session without a connection can only fail; one that is coming may answer. */
+/* I/O to a session without a connection can only fail. During a login it may still succeed. */
 static void a_path_is_away_while_nobody_logs_in(void **state)
 {
 	const struct plane_login_events none = { 0 };
@@ -493,7 +496,7 @@ static void a_new_size_is_asked_for_and_awaited(void **state)
 	rig_heard(&rig, "table 1: AA; table 1: AA; ");
 }
 
-/* A port that stands by need not tell the size. */
+/* A port in standby state need not report the capacity. */
 static void a_size_is_asked_for_again_when_the_path_has_got_better(void **state)
 {
 	struct plane_map_config config = rig_map(1, paths, 2, 5);
@@ -591,7 +594,7 @@ static void attentions_go_to_the_session(void **state)
 	rig_heard(&rig, "");
 }
 
-/* Both sessions are to one target. */
+/* Both sessions belong to the same target. */
 static void changed_luns_are_told_once_and_once_more_when_all_were_asked(void **state)
 {
 	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x3f, 0x0e);
@@ -629,7 +632,7 @@ static void new_luns_go_to_the_session(void **state)
 	rig_heard(&rig, "luns of 1; ");
 }
 
-/* ---- ends ---- */
+/* ---- logout and removal ---- */
 
 static void a_logout_for_good_waits_for_the_maps(void **state)
 {
@@ -643,7 +646,7 @@ static void a_logout_for_good_waits_for_the_maps(void **state)
 	rig_heard(&rig, "logout 1 for good; ");
 	rig.sessions_events->down(rig.owner, 1, 1, PLANE_DOWN_LOGOUT, NULL);
 	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
-	plane_kernel.session_forget(rig.plane, 1); /* the manager lets go of it */
+	plane_kernel.session_forget(rig.plane, 1); /* the manager releases the session */
 	rig.sessions_events->gone(rig.owner, 1);
 	rig_run(&rig, 20);
 	rig_heard(&rig, "unclaim 101; table 1: A; ");
@@ -723,7 +726,7 @@ static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
 }
 
-/* It may be minutes. */
+/* The I/O may be held for minutes. */
 static void nobody_looks_at_a_session_while_its_io_is_held(void **state)
 {
 	rig.disks[0].writes = true;
@@ -733,7 +736,8 @@ static void nobody_looks_at_a_session_while_its_io_is_held(void **state)
 	assert_int_equal(sd_event_run(rig.event, 100000), 0);
 	rig.log[0] = '\0';
 	rig.has_host[1] = false;
-	rig.sessions_events->gone(rig.owner, 1); /* by somebody else, with what it held */
+	/* Another program destroys the session, including the held I/O. */
+	rig.sessions_events->gone(rig.owner, 1);
 	rig_run(&rig, 20);
 	assert_int_equal(plane_kernel.session_stats(rig.plane, 1, &(struct plane_session_stats){ 0 }),
 			 false);
@@ -767,7 +771,7 @@ static void a_lost_session_that_is_not_wanted_is_destroyed(void **state)
 	rig.sessions_events->gone(rig.owner, 1);
 	rig_turn(&rig);
 	rig_heard(&rig, "unclaim 101; table 1: A; ");
-	rig_attach(&rig, 1, 9); /* the number is free again */
+	rig_attach(&rig, 1, 9); /* the session id is free again */
 }
 
 static void somebody_else_ends_a_session(void **state)
@@ -955,7 +959,7 @@ static void a_running_session_is_adopted_without_a_login(void **state)
 	rig_heard(&rig, "release maps; ");
 }
 
-/* It may have lost commands while no daemon was there, or just before the last one ended. */
+/* The session may have lost commands while no daemon ran, or just before the last one exited. */
 static void disks_of_a_map_of_before_get_new_requests(void **state)
 {
 	plane_kernel.found(rig.plane, remember, &rig);
@@ -1010,7 +1014,7 @@ static void disks_that_are_used_as_they_are_stay_so(void **state)
 	rig_map(1, paths, 1, 5);
 	publish(1, 1);
 	rig_heard(&rig, "table 1: f; ");
-	/* A disk that had the address before was claimed. */
+	/* An earlier disk with the same SCSI address may have been claimed. */
 	rig.maps_events->trouble(rig.owner, 1, &(struct fault){ .code = -EBUSY });
 	rig_heard(&rig, "unclaim 101:5; trouble 1; ");
 	rig.disks[0].held = false;
@@ -1045,7 +1049,8 @@ static void other_disks_of_a_unit_are_kept_from_others(void **state)
 	rig.log[0] = '\0';
 	publish(1, 1);
 	rig_heard(&rig, "table 1: A; ");
-	assert_int_equal(rig.given[1].other_count, 1); /* maps look whether it is in use */
+	/* the map layer checks whether it is in use */
+	assert_int_equal(rig.given[1].other_count, 1);
 	rig.disks[0].held = false;
 	rig.maps_events->loaded(rig.owner, 1);
 	rig_heard(&rig, "mark naa.6001; show 77; hold 1 for 6 s; ");
@@ -1054,7 +1059,7 @@ static void other_disks_of_a_unit_are_kept_from_others(void **state)
 	rig_heard(&rig, "remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
 }
 
-/* The disk has a mark of its own from when it came, and the paths are gone. */
+/* The foreign disk was claimed individually when it appeared, and the map has no paths left. */
 static void other_disks_are_for_all_when_a_logout_was_forced(void **state)
 {
 	rig_up(&rig, 1, 1);
@@ -1091,7 +1096,7 @@ static void a_disk_that_comes_beside_a_map_is_kept_from_others(void **state)
 {
 	rig.other = rig.disks[0].disk.device;
 	rig.disks[0].in_use = true;
-	rig_disk(&rig, 3, 4, 5, SECTORS); /* of a session that is not ours */
+	rig_disk(&rig, 3, 4, 5, SECTORS); /* on a session that pathd does not manage */
 	rig_heard(&rig, "claim 104:5; ");
 	rig.disks[0].in_use = false;
 	rig_disk(&rig, 3, 4, 5, SECTORS);
@@ -1126,7 +1131,7 @@ static void disks_of_a_unit_that_may_have_two_users_are_for_all(void **state)
 	config.shared = true;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), 0);
 	rig_heard(&rig, "table 1: A; unmark naa.6001; show 77; ");
-	assert_int_equal(rig.given[1].other_count, 0); /* nobody looks for a second user */
+	assert_int_equal(rig.given[1].other_count, 0); /* no check for a second user */
 	rig.other = rig.disks[0].disk.device;
 	rig.disks[0].in_use = true;
 	rig_disk(&rig, 3, 4, 5, SECTORS);
@@ -1170,12 +1175,12 @@ static void a_port_of_another_transport_is_adopted(void **state)
 	assert_int_equal(adopt(3, 1, rig.keys[2]), 0);
 	plane_kernel.execute(rig.plane, &waiting);
 	rig_heard(&rig, "execute 1:5; ");
-	/* Only what is in a map is claimed. */
+	/* Only disks that are in a map are claimed. */
 	rig_map(1, paths, 1, 5);
 	paths[0].session_id = 3;
 	publish(1, 1);
 	rig_heard(&rig, "table 1: A; claim 1:5; ");
-	/* Its last disk goes, and comes again. */
+	/* The port's last disk disappears and reappears. */
 	rig.disks[0].there = false;
 	rig.disks_events->target(rig.owner, &rig.target);
 	rig_heard(&rig, "fail 1; down 3 lost; ");

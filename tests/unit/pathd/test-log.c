@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The log, when whoever reads it does not. */
+/* Tests that logging never blocks when the reader of the log stalls. */
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
@@ -23,11 +23,11 @@
 
 #include "log.h"
 
-#define LINES 20000 /* more than any buffer of the kernel takes */
+#define LINES 20000 /* more than any kernel buffer holds */
 
-static int before_fd; /* what standard error was */
+static int before_fd; /* the original standard error */
 
-/** What it is for a while. */
+/** A kind of descriptor that temporarily replaces standard error. */
 struct place {
 	const char *name;
 	int (*open)(int ends[2]); /* reader, writer */
@@ -63,7 +63,7 @@ static void restore(void)
 	close(before_fd);
 }
 
-/* All that is there; ended by a NUL. */
+/* Returns all available data as a NUL-terminated string, which the caller frees. */
 static char *read_all(int fd)
 {
 	const size_t size = 8 << 20;
@@ -114,9 +114,9 @@ static void nobody_is_waited_for(void **state)
 	assert_non_null(strstr(after, "them\npathd: somebody reads again\npathd: and all is well\n"));
 }
 
-static int crowded_fd = -1; /* of a pipe that others fill whenever somebody has seen room there */
+static int crowded_fd = -1; /* a pipe that poll() fills, to simulate a competing writer */
 
-/* In libc's place. */
+/* Replaces the C library's function. */
 int poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
 	static const char others[1024];
@@ -204,7 +204,7 @@ static const struct log_field fields[] = {
 	{ "PATHD_EVENT", "map-ok" },
 };
 
-/* Standard error is the journal's, and its other socket is there. Returns that one. */
+/* Makes standard error a journal stream, and creates and returns the journal's datagram socket. */
 static int begin_journal(int ends[2])
 {
 	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = JOURNAL_SOCKET };
@@ -245,7 +245,7 @@ static void the_journal_gets_fields(void **state)
 	assert_string_equal(datagram, "MESSAGE=map data: ok\nPRIORITY=4\nSYSLOG_IDENTIFIER=pathd\n"
 				      "PATHD_MAP=data?PRIORITY=0\nPATHD_EVENT=map-ok\n");
 	assert_true(recv(journal, datagram, sizeof(datagram), 0) < 0);
-	/* It is being started anew: what it has of us already takes the line. */
+	/* While journald restarts, the line goes to the existing stream on standard error. */
 	unlink(JOURNAL_SOCKET);
 	log_fields(LOG_LEVEL_WARNING, fields, ARRAY_SIZE(fields), "map data: failing");
 	lines = read_all(ends[0]);

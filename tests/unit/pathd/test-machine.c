@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What tells one machine from another, on machines made of files. */
+/* Tests how hosts are distinguished from each other, using fake root directories. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What ought to be there and is not: paths of portals, and maps, that were away when the daemon started. */
+/*
+ * Tests that paths and maps are reported as missing if their portals are unavailable, especially
+ * when the daemon starts.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,7 +27,7 @@ static void take_map(void *owner, const struct manager_map_view *view)
 	snprintf(seen->portal, sizeof(seen->portal), "%s", view->loss.portal);
 }
 
-/* The one map, if the status tells of it. */
+/* Return the view of the map if the status lists it as unhealthy, otherwise zeroes. */
 static struct seen look(struct rig *rig)
 {
 	struct seen seen = { 0 };
@@ -77,7 +80,7 @@ static void a_map_lacks_the_path_of_a_portal_that_was_away_at_start(void **state
 	rig->portals[2].refusals = 0;
 	while (rig->portals[2].refusals < 3)
 		rig_run(rig, NULL);
-	assert_int_equal(look(rig).map.loss.since_us, since_us); /* not since the last attempt */
+	assert_int_equal(look(rig).map.loss.since_us, since_us); /* not reset by each attempt */
 	rig->portals[2].manner = RIG_ANSWERS;
 	rig_run(rig, is_whole);
 }
@@ -173,7 +176,7 @@ static void maps_whose_portals_are_all_away_ought_to_be_there(void **state)
 		rig->portals[i].manner = RIG_REFUSES;
 	rig_restart(rig);
 	rig_run(rig, lacks_both_maps);
-	/* Its unit is not there any more, as one portal can tell. */
+	/* One reachable portal is enough to show that the second LUN no longer exists. */
 	rig->units[1].present = false;
 	rig->portals[0].manner = RIG_ANSWERS;
 	while (status_of(rig).maps == 0 || absent_maps(rig) > 0)
@@ -191,7 +194,7 @@ static void a_map_that_nobody_logs_in_for_is_not_missed(void **state)
 	assert_int_equal(absent_maps(rig), 0);
 }
 
-/* An empty list would say that nothing has to be waited for. */
+/* An empty list would mean that there are no volumes to wait for. */
 static void the_early_daemon_does_not_know_what_is_bound(void **state)
 {
 	struct rig *rig = *state;

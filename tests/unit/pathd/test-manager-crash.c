@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A daemon after one that was killed: its maps open when nothing of before can land any more. */
+/*
+ * Crash recovery tests. After the daemon was killed, its successor opens a map only when the
+ * previous daemon's writes can no longer be executed, or when reinstate-timeout expires.
+ */
 #include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,7 +51,7 @@ static void each_session_is_asked_first(void **state)
 	rig_run(rig, has_four_up);
 }
 
-/* Who cannot tell which units there are has not told that nothing is on its way to them. */
+/* A session whose REPORT LUNS failed has not confirmed that the writes to its LUNs are drained. */
 static void a_list_that_is_lost_proves_nothing(void **state)
 {
 	struct rig *rig = *state;
@@ -106,7 +109,9 @@ static bool the_first_was_refused(struct rig *rig)
 	return rig->portals[0].refusals > 0;
 }
 
-/* A session without a list has no paths: that does not say that the dead one had no units. */
+/*
+ * A session without a LUN list has no paths. That does not imply that the dead session had no LUNs.
+ */
 static void who_has_no_list_tells_for_nobody(void **state)
 {
 	struct rig *rig = *state;
@@ -141,7 +146,7 @@ static void time_tells_where_nobody_else_can(void **state)
 	kill_and_restart(rig);
 	rig_run(rig, is_open);
 	assert_elapsed_ms(rig, begun_us, 500);
-	assert_int_equal(drain_timeouts(rig, "map"), 0); /* the session has said it */
+	assert_int_equal(drain_timeouts(rig, "map"), 0); /* reported for the session instead */
 }
 
 static bool all_are_given_up(struct rig *rig)
@@ -180,7 +185,7 @@ static bool time_is_over(struct rig *rig)
 	return now_us(rig) >= until_us;
 }
 
-/* What keeps it from being brought up may be the very write that is not over. */
+/* The probe may be failing because of the very write that has not finished. */
 static void a_path_that_cannot_be_probed_is_waited_for(void **state)
 {
 	struct rig *rig = *state;
@@ -254,7 +259,10 @@ static bool the_first_is_in(struct rig *rig)
 	return rig->sessions[1].nexus != 0;
 }
 
-/* An old write keeps the unit busy: it tells nothing through the other portal, nor to the session itself. */
+/*
+ * An old write keeps the LUN busy. The LUN responds neither through another portal nor on the
+ * session itself.
+ */
 static void wait_for_busy_unit(struct rig *rig, struct rig_unit *unit)
 {
 	rig->config->session.reinstate_timeout_ms = 500;
@@ -279,7 +287,7 @@ static void who_was_asked_elsewhere_has_time_to_be_probed(void **state)
 	wait_for_busy_unit(rig, &rig->units[1]);
 }
 
-/* Unit 0 is the one that lists them. */
+/* REPORT LUNS is sent to LUN 0. */
 static void who_was_asked_elsewhere_has_time_to_be_listed(void **state)
 {
 	struct rig *rig = *state;
@@ -287,7 +295,7 @@ static void who_was_asked_elsewhere_has_time_to_be_listed(void **state)
 	wait_for_busy_unit(rig, &rig->units[0]);
 }
 
-/* ---- units that are not shown after the crash ---- */
+/* ---- LUNs that are not presented after the crash ---- */
 
 #define UNASKED_MS 2000
 
@@ -301,7 +309,7 @@ static bool has_a_map(struct rig *rig)
 	return status_of(rig).maps == 1;
 }
 
-/* Returns when that was. */
+/* Returns the time of the crash. */
 static uint64_t crash_with_a_stuck_write(struct rig *rig)
 {
 	const uint64_t begun_us = now_us(rig);
@@ -325,7 +333,7 @@ static void assert_only_time_opens(struct rig *rig, uint64_t begun_us)
 	assert_int_equal(drain_timeouts(rig, "map"), 1);
 }
 
-/* The unit is shown when all sessions have had their lists. Returns when the crash was. */
+/* Present the LUN only after all sessions have listed their LUNs. Returns the time of the crash. */
 static uint64_t crash_and_show_late(struct rig *rig, struct rig_unit *unit)
 {
 	const struct manager_which all = { .all = true };
@@ -340,7 +348,7 @@ static uint64_t crash_and_show_late(struct rig *rig, struct rig_unit *unit)
 	return begun_us;
 }
 
-/* As while its controller takes over. */
+/* This can happen during a controller takeover. */
 static void a_unit_that_comes_late_is_waited_for(void **state)
 {
 	struct rig *rig = *state;
@@ -349,7 +357,7 @@ static void a_unit_that_comes_late_is_waited_for(void **state)
 	assert_only_time_opens(rig, crash_and_show_late(rig, &rig->units[0]));
 }
 
-/* The proofs live on, for the unit that is stuck. */
+/* The write drains are still running, because the other LUN is stuck. */
 static void so_is_one_that_comes_while_another_is_asked(void **state)
 {
 	struct rig *rig = *state;
@@ -475,7 +483,7 @@ static bool row_has_several_groups(struct rig *rig)
 	return first_row_group(rig) == STORE_GROUP_SEVERAL;
 }
 
-/* At the first portal; the next one, which that may send us to, is of another group. */
+/* Log in to the first portal. The next portal, to which it may redirect, is in another group. */
 static void log_in_at_first(struct rig *rig, enum rig_manner manner)
 {
 	rig->config->session.reinstate_timeout_ms = 60000;
@@ -532,7 +540,7 @@ static void the_group_that_it_sent_us_to_does(void **state)
 	crash_and_open_by_proof(rig);
 }
 
-/* The dead one had sent us to another group than its own. */
+/* The dead portal had redirected the session to a portal group other than its own. */
 static void the_neighbours_of_a_dead_portal_tell_for_their_group_only(void **state)
 {
 	struct rig *rig = *state;
@@ -594,7 +602,10 @@ static bool one_is_in(struct rig *rig)
 	return status_of(rig).sessions_up == 1;
 }
 
-/* Writes of before went to the first group; its session is in the other one when the unit is still away. */
+/*
+ * The previous daemon's writes went to the first portal group. The session moves to the other group
+ * while the LUN is still not presented.
+ */
 static void move_while_a_unit_is_not_shown(struct rig *rig, uint32_t timeout_ms)
 {
 	rig->nothing_lost = true;
@@ -619,7 +630,7 @@ static void until_that_is_waited_for_no_more(void **state)
 	rig_run(*state, row_has_other_group);
 }
 
-/* A portal that is added without a tag is taken for one of group 1. */
+/* A portal that is added without a tag is assumed to be in group 1. */
 static void a_tag_that_was_guessed_costs_no_wait(void **state)
 {
 	struct rig *rig = *state;
@@ -633,7 +644,7 @@ static void a_tag_that_was_guessed_costs_no_wait(void **state)
 	crash_and_open_by_proof(rig);
 }
 
-/* ---- what is on disk ---- */
+/* ---- records of open nexuses ---- */
 
 static size_t count_rows(struct rig *rig)
 {
@@ -669,7 +680,7 @@ static void log_in_again(struct rig *rig, struct rig_answer *answer)
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
 }
 
-/* An initiator that has another name now, a login that was forgotten, a database from elsewhere. */
+/* Such a record can result from a renamed initiator, a deleted login or a copied database. */
 static void what_nobody_has_is_waited_for_once(void **state)
 {
 	struct rig *rig = *state;
@@ -689,7 +700,7 @@ static void an_outage_that_lasts_leaves_nothing_to_ask(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->nothing_lost = true; /* or it is over */
+	rig->nothing_lost = true; /* same as if the writes were already drained */
 	rig_log_in(rig, &persistent);
 	for (uint32_t i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].manner = RIG_REFUSES;
@@ -702,7 +713,7 @@ static void an_outage_that_lasts_leaves_nothing_to_ask(void **state)
 	assert_int_equal(rig->barriers + asked_elsewhere(rig), 0);
 }
 
-/* The one before is not over yet when the next session has the same nexus. */
+/* The previous session is not drained yet when the new session uses the same I_T nexus. */
 static void a_new_login_is_asked_as_the_old_one(void **state)
 {
 	struct rig *rig = *state;
@@ -730,7 +741,10 @@ static bool none_is_in(struct rig *rig)
 	return true;
 }
 
-/* Commands are cut off, and nobody has the time to ask what became of them. */
+/*
+ * The first logout drops connections with commands in flight. The second one removes the sessions
+ * before a write drain is possible.
+ */
 static void log_out_twice(struct rig *rig)
 {
 	const struct manager_which which = { .all = true };
@@ -743,7 +757,10 @@ static void log_out_twice(struct rig *rig)
 	log_out(rig);
 }
 
-/* What they lost may still land when the daemon has ended: the next one must know. */
+/*
+ * The unacknowledged writes may still execute after the daemon exits, so the next daemon must know
+ * about them.
+ */
 static void a_logout_with_lost_writes_keeps_its_row(void **state)
 {
 	struct rig *rig = *state;

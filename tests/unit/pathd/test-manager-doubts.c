@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* LUNs that lead to other units than before: who hears of it, and who is asked. */
+/*
+ * Tests of LUN revalidation: how the manager detects that a LUN now maps to another logical unit,
+ * and which LUNs it checks.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -11,7 +14,7 @@
 #include "base/array.h"
 #include "manager-rig-checks.h"
 
-#define OLD 2 /* of unit 1 */
+#define OLD 2 /* last NAA byte of LUN 1 */
 #define NEW 9
 
 static bool has_two_maps(struct rig *rig)
@@ -19,7 +22,7 @@ static bool has_two_maps(struct rig *rig)
 	return status_of(rig).maps_ok == 2 && status_of(rig).paths_usable == 8;
 }
 
-/* Two units behind four portals. */
+/* Log in to four portals with two LUNs. */
 static struct rig *log_in_to_two(void **state)
 {
 	struct rig *rig = *state;
@@ -78,7 +81,7 @@ static void a_doubt_has_all_units_asked_and_is_no_news(void **state)
 	assert_in_range(rig->maps[0].publications - publications, 1, 4);
 }
 
-/* The first session had doubts 1 and 3 and tells them as one; the second had 2. */
+/* Session 1 saw LUN changes 1 and 3 and reports them as one event. Session 2 saw change 2. */
 static void the_newest_doubt_counts_whichever_is_told_last(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
@@ -113,7 +116,7 @@ static void who_it_is_counts_before_the_disk_is_read(void **state)
 	assert_int_equal(status_of(rig).paths_usable, 8);
 }
 
-static uint32_t old_id; /* of the map of unit 1 */
+static uint32_t old_id; /* map id of LUN 1 */
 
 static bool old_map_has_ended(struct rig *rig)
 {
@@ -125,7 +128,7 @@ static bool the_other_has_ended(struct rig *rig)
 	return !rig_map_by_id(rig, old_id) && has_one_map(rig);
 }
 
-/* Each of the four sessions finds it out, and is asked for it. */
+/* Each of the four sessions detects the removal, which must not start further revalidations. */
 static void a_unit_that_is_gone_is_one_doubt(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
@@ -137,7 +140,7 @@ static void a_unit_that_is_gone_is_one_doubt(void **state)
 	assert_int_equal(rig->doubts, 1);
 }
 
-/* Unit 1 is another one on all paths, and none of them says a word. */
+/* Replace LUN 1 on all paths without raising a unit attention. */
 static void replace_in_silence(struct rig *rig)
 {
 	old_id = rig->maps[1].id;
@@ -161,7 +164,7 @@ static void say_that_luns_changed(struct rig *rig)
 		rig->sessions[i].attention_due = true;
 }
 
-/* A list of LUNs would end the word before anybody has heard it. */
+/* REPORT LUNS would clear the unit attention before the manager has seen it. */
 static void the_word_is_heard_before_the_next_list(void **state)
 {
 	struct rig *rig = *state;
@@ -180,7 +183,7 @@ static bool old_unit_has_no_map(struct rig *rig)
 	return !rig_map_by_id(rig, old_id);
 }
 
-/* From SPC-4 on it may be the only one that is told of a change. */
+/* Since SPC-4, the new LUN may be the only one that reports the change. */
 static void what_a_new_unit_says_has_all_asked(void **state)
 {
 	struct rig *rig = *state;
@@ -201,7 +204,7 @@ static bool all_have_listed(struct rig *rig)
 	return rig->lists >= RIG_PORTALS;
 }
 
-/* Where LUN 0 is a controller, it has heard of the same change. */
+/* If LUN 0 is a controller, it has a unit attention for the same change. */
 static void a_controller_repeats_what_is_known(void **state)
 {
 	struct rig *rig = *state;
@@ -222,7 +225,7 @@ static void each_check_asks_who_the_unit_is(void **state)
 	struct rig *rig = *state;
 
 	rig->config->map.verify_interval_ms = 50;
-	rig_restart(rig); /* paths that have no map yet read it at the start */
+	rig_restart(rig); /* paths without a map use the value from startup */
 	log_in_to_two(state);
 	replace_in_silence(rig);
 	rig_run(rig, old_map_has_ended);
@@ -241,7 +244,7 @@ static void units_are_asked_in_turn_where_none_hears_of_others(void **state)
 	rig_run(rig, the_other_has_ended);
 }
 
-/* Attentions of a unit that is being brought up are older than its use. */
+/* A unit attention during path initialization predates any use of the LUN. */
 static void a_login_doubts_nobody(void **state)
 {
 	struct rig *rig = *state;
@@ -251,7 +254,7 @@ static void a_login_doubts_nobody(void **state)
 	assert_int_equal(rig->doubts, 0);
 }
 
-/* ---- many units ---- */
+/* ---- many LUNs ---- */
 
 #define CHECK_COMMANDS 3
 #define TURNS 32
@@ -293,7 +296,7 @@ static void many_units_take_turns(void **state)
 
 	rig_doubt(rig, 1);
 	rig_run(rig, each_was_asked);
-	assert_in_range(rig->most_out, TURNS, TURNS * CHECK_COMMANDS + 2); /* and a list of LUNs */
+	assert_in_range(rig->most_out, TURNS, TURNS * CHECK_COMMANDS + 2); /* plus REPORT LUNS */
 	assert_true(has_all_maps(rig));
 }
 
@@ -364,7 +367,10 @@ static bool the_hung_fill_a_line(struct rig *rig)
 	return ignored >= 4 * TURNS * CHECK_COMMANDS;
 }
 
-/* They are asked again and again, and take their whole time for it. I/O of the others waits for their checks. */
+/*
+ * Hung LUNs are checked repeatedly, and each check takes the full timeout. I/O to the healthy LUNs
+ * waits for their own checks, so those must not queue behind the hung ones.
+ */
 static void units_that_hang_do_not_keep_the_others_waiting(void **state)
 {
 	struct rig *rig = log_in_to_many(state);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Orders over all maps, of which most are fences. */
+/* Tests of reservation requests that apply to all maps, mostly fences. */
 #include <errno.h>
 
 #include "base/array.h"
@@ -9,7 +9,7 @@
 
 #define FOREIGN_KEY 0x1122334455660001
 
-/* ---- orders over all maps ---- */
+/* ---- requests for all maps ---- */
 
 static void a_fence_goes_in_the_order_of_wwids(void **state)
 {
@@ -43,7 +43,7 @@ static bool two_are_held(struct rig *rig)
 	return reserve->held == 2;
 }
 
-/* The first PREEMPT was carried out, and the next are held. */
+/* Start a fence, execute its first PREEMPT and hold the following ones. */
 static void take_the_first_key(struct rig_answer *answer)
 {
 	const struct manager_reservation_order fence = {
@@ -61,7 +61,7 @@ static void take_the_first_key(struct rig_answer *answer)
 	rig_run(reserve->rig, one_was_taken);
 }
 
-/* That key may be an old one, and another node may fence this one on the units that follow. */
+/* The first key may be stale, and another node may be fencing this node on the remaining LUNs. */
 static void one_key_is_taken_after_the_other(void **state)
 {
 	struct rig_answer answer;
@@ -144,7 +144,7 @@ static void a_unit_that_dies_in_a_fence_keeps_it_from_no_other(void **state)
 	assert_int_equal(registrations(2, 2), 0);
 }
 
-/* ---- many units ---- */
+/* ---- many LUNs ---- */
 
 #define MANY 64
 
@@ -217,7 +217,7 @@ static void dead_units_keep_a_fence_of_many_from_no_other(void **state)
 	assert_int_equal(sim_unit_count(&reserve->units[MANY], FOREIGN_KEY), 1);
 }
 
-/* ---- what is kept of a fence ---- */
+/* ---- fence records ---- */
 
 static void a_fence_leaves_a_certificate(void **state)
 {
@@ -250,14 +250,14 @@ static void a_fence_leaves_a_certificate(void **state)
 			    "node 2");
 }
 
-/* ---- units that a fence is not about ---- */
+/* ---- LUNs that a fence does not apply to ---- */
 
 static bool is_blocked_somewhere(struct rig *rig)
 {
 	return rig->maps[0].blocked || rig->maps[1].blocked || rig->maps[2].blocked;
 }
 
-/* As a target that was started anew, but for the sessions. */
+/* Drop all registrations as a target restart would, but keep the sessions. */
 static void forget_keys(unsigned int lun)
 {
 	reserve->units[lun].registration_count = 0;
@@ -313,7 +313,7 @@ static void a_unit_that_lost_its_keys_stops_no_fence(void **state)
 	assert_true(the_others_are_fenced(reserve->rig));
 }
 
-/* It may write there, and we would not know. */
+/* The peer may still write to that LUN without this node knowing. */
 static void a_victim_alone_on_a_unit_that_lost_its_keys_is_not_fenced(void **state)
 {
 	struct rig_answer answer;
@@ -333,7 +333,7 @@ static bool two_are_joined(struct rig *rig)
 	return registrations(0, 1) == 4 && registrations(1, 1) == 4 && all_but_two_are_back(rig);
 }
 
-/* It is the only one in there, and this node has not come back yet. */
+/* The peer is the only registered node on that LUN, and this node has not rejoined yet. */
 static void a_victim_that_fenced_this_node_before_its_boot_counts(void **state)
 {
 	struct rig_answer answer;
@@ -357,7 +357,9 @@ static bool unit_two_is_joined(struct rig *rig)
 	return registrations(2, 1) == 4;
 }
 
-/* Nothing on the unit tells who was fenced there before it forgot the keys; the others may. */
+/*
+ * A LUN that lost its keys has no trace of which node was fenced on it. The other LUNs may show it.
+ */
 static void a_fenced_node_does_not_come_back_where_keys_were_lost(void **state)
 {
 	struct config_reservation *config = &reserve->rig->config->reservation;
@@ -406,7 +408,7 @@ static void what_is_forced_on_all_spares_other_clusters(void **state)
 	rig_peer(reserve, 3, FOREIGN_KEY);
 	reserve->rig->units[3] = (struct rig_unit){ .present = true, .naa = 4, .blocks = 2048 };
 	share_three_units(peers);
-	rig_peer(reserve, 0, FOREIGN_KEY); /* beside us */
+	rig_peer(reserve, 0, FOREIGN_KEY); /* on a LUN where this node is registered */
 	let_pass(200);
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
 		give_order(&(struct dsm_reservation_order){ .verb = verbs[i], .force = true },
@@ -436,7 +438,7 @@ static void units_of_others_stop_no_order_over_all(void **state)
 	assert_int_equal(answer.code, -EKEYREJECTED);
 }
 
-/* A target that nobody has reached yet may have units that the victim writes to. */
+/* A target that has not been reached yet may have LUNs that the fenced node writes to. */
 static void a_fence_does_not_vouch_for_unknown_units(void **state)
 {
 	const struct dsm_reservation_order fence = {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which sessions IPsec concerns, on a kernel of the test's own: there others protect every portal. */
+/*
+ * Tests of which sessions an IPsec setting applies to. The fake XFRM layer reports that every
+ * portal is encrypted by a policy that pathd did not create.
+ */
 #include <errno.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -14,7 +17,7 @@
 #include "pathd/state/pool.h"
 #include "pathd/state/xfrm.h"
 
-/* ---- in the place of state/xfrm.c ---- */
+/* ---- fake state/xfrm.c ---- */
 
 static unsigned int pins;
 
@@ -61,7 +64,10 @@ static int add(struct rig *rig, unsigned int portal, bool force)
 	return answer.code;
 }
 
-/* The next daemon finds a session of iscsid's that has asked portal 0, and is at portal @reached. */
+/*
+ * Restart the daemon so that it finds an iscsid session that logged in to portal 0 and is connected
+ * to portal @reached.
+ */
 static void restart_with_session_at(struct rig *rig, unsigned int reached)
 {
 	const struct rig_portal *asked = &rig->portals[0];
@@ -152,7 +158,7 @@ static void nothing_follows(struct pool_job *job)
 {
 }
 
-/* The rig's pool has one thread for such jobs. */
+/* The rig's pool has a single thread for name lookups. */
 static void a_name_server_that_hangs_keeps_nobody_out(void **state)
 {
 	static struct pool_job job = { .run = ask_name_server, .done = nothing_follows, .lane = POOL_LANE_ANY };

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* With a plane that keeps sessions and maps: logins through it, what is left, removals. */
+/*
+ * Manager tests with a fake kernel data plane, which keeps sessions and maps across restarts. They
+ * cover logins through the data plane, adoption and removal.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -55,7 +58,7 @@ static bool nodes_are_missed(struct rig *rig)
 	return rig->kernel.nodes_missed >= 3;
 }
 
-/* Whoever logged in makes a file system next. */
+/* The user may create a file system right after the login. */
 static void a_login_ends_when_its_maps_can_be_opened(void **state)
 {
 	struct rig *rig = *state;
@@ -122,7 +125,7 @@ static bool knows_two_maps(struct rig *rig)
 	return status_of(rig).maps == 2;
 }
 
-/* udev may hang at a disk of another storage for long. */
+/* udev may hang for a long time on a disk of another array. */
 static void who_logs_in_or_names_a_map_waits_for_no_other_map(void **state)
 {
 	struct rig *rig = *state;
@@ -186,10 +189,10 @@ static void a_login_again_goes_through_the_plane(void **state)
 	nexus = rig->sessions[1].nexus;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_three);
-	assert_int_equal(rig_map(rig, NULL)->idle_count, 1); /* its place in the table is kept */
+	assert_int_equal(rig_map(rig, NULL)->idle_count, 1); /* the path stays in the table */
 	rig_run(rig, has_four_up);
 	assert_int_equal(rig->sessions[1].carried_logins, 1);
-	assert_null(rig->sessions[1].login_events); /* closed */
+	assert_null(rig->sessions[1].login_events); /* the login was closed */
 	assert_true(rig->sessions[1].nexus > nexus);
 	assert_int_equal(rig_map(rig, NULL)->idle_count, 0);
 	assert_int_equal(rig->portals[0].logins, 2);
@@ -200,7 +203,7 @@ static bool session_one_is_proven(struct rig *rig)
 	return rig->sessions[1].proven != 0;
 }
 
-/* The kernel sends what it holds as soon as it has the session again. */
+/* The kernel resends held I/O as soon as the session is logged in again. */
 static void lost_writes_are_over_before_the_kernel_logs_in(void **state)
 {
 	struct rig *rig = *state;
@@ -234,7 +237,7 @@ static bool no_other_portal_is_asked(struct rig *rig)
 	       list_empty(&rig->portals[2].connections) && list_empty(&rig->portals[3].connections);
 }
 
-/* Another portal is asked in the pause before the next login, which somebody does not wait for. */
+/* The drain runs through another portal during the reconnect delay, which a manual login skips. */
 static void a_login_by_hand_asks_instead_of_another_portal(void **state)
 {
 	const struct manager_login_options patient = { .values = LOGIN_ONE(TIME2WAIT, 60) };
@@ -303,7 +306,7 @@ static void a_silent_target_is_given_up_and_asked_again(void **state)
 	rig_run(rig, portal_is_asked_again);
 	rig->portals[0].manner = RIG_ANSWERS;
 	rig_run(rig, has_four_up);
-	/* The kernel holds what was lost: nobody logs in elsewhere to ask. */
+	/* The kernel holds the unacknowledged I/O, so no drain login goes to another portal. */
 	assert_int_equal(rig->portals[1].logins, 1);
 }
 
@@ -339,7 +342,7 @@ static void the_manager_closes_while_a_login_is_open(void **state)
 	rig->portals[0].manner = RIG_SWALLOWS;
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
 	rig_run(rig, login_is_open);
-	rig_restart(rig); /* the rig looks that nothing is open when it is closed */
+	rig_restart(rig); /* the rig asserts that no login is open at close */
 	rig->portals[0].manner = RIG_ANSWERS;
 	rig_run(rig, has_four_up);
 }
@@ -354,14 +357,14 @@ static void a_logout_for_good_is_told_before_it(void **state)
 
 	rig_log_in(rig, NULL);
 	rig->events->session_async(rig->manager, 1, rig->sessions[1].nexus, &async);
-	assert_int_equal(rig->sessions[1].forgets, 0); /* it comes back */
+	assert_int_equal(rig->sessions[1].forgets, 0); /* the session will reconnect */
 	rig_run(rig, has_four_up);
 	assert_int_equal(rig->sessions[1].carried_logins, 1);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
 	assert_int_equal(rig->sessions[2].forgets, 1);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 3);
-	assert_int_equal(rig_map(rig, NULL)->idle_count, 0); /* out of the table altogether */
+	assert_int_equal(rig_map(rig, NULL)->idle_count, 0); /* removed from the table entirely */
 	rig_wait(rig, &answer);
 	assert_int_equal(rig->sessions[2].forgets, 1);
 }
@@ -382,11 +385,11 @@ static void a_map_in_use_is_not_removed(void **state)
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_map_remove(rig->manager, name, false, &reply, &fault), 0);
 	assert_int_equal(manager_map_remove(rig->manager, name, false, NULL, &fault), -EALREADY);
-	rig_lose(rig, 1, PLANE_DOWN_RESET); /* meanwhile */
+	rig_lose(rig, 1, PLANE_DOWN_RESET); /* during the removal */
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, -EBUSY);
 	assert_non_null(strstr(answer.text, "something has it open"));
-	rig_run(rig, has_four_up); /* it is as it was, and goes on */
+	rig_run(rig, has_four_up); /* the map is unchanged and still works */
 	assert_int_equal(rig_map(rig, NULL)->idle_count, 0);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_map_remove(rig->manager, name, true, &reply, &fault), 0);
@@ -420,7 +423,7 @@ static void a_map_opened_at_the_last_moment_is_not_logged_out(void **state)
 	struct rig_answer answer;
 
 	rig_log_in(rig, NULL);
-	rig->kernel.map_in_use = true; /* what nobody has told yet */
+	rig->kernel.map_in_use = true; /* not reported to the manager yet */
 	log_out_all(rig, &answer, false);
 	assert_int_equal(answer.code, -EBUSY);
 	rig_run(rig, NULL);
@@ -444,7 +447,7 @@ static void a_map_in_use_that_is_logged_out_goes_with_its_users(void **state)
 	rig_run(rig, has_an_empty_map);
 	rig_run(rig, NULL);
 	assert_true(has_an_empty_map(rig));
-	/* Whoever reads from it could not close it else, or be ended. */
+	/* Otherwise a process blocked in a read could neither close the map nor be killed. */
 	assert_int_equal(rig_map(rig, NULL)->no_path, PLANE_NO_PATH_FAIL);
 	rig->events->map_clients(rig->manager, map_id, 1);
 	rig->kernel.map_in_use = false;
@@ -500,7 +503,7 @@ static void the_last_path_of_a_map_in_use_stays(void **state)
 	log_out_all(rig, &answer, false);
 	assert_int_equal(answer.code, -EBUSY);
 	assert_int_equal(status_of(rig).sessions_up, 4);
-	assert_true(rig->kernel.looks > 5); /* it was no hasty answer */
+	assert_true(rig->kernel.looks > 5); /* the manager checked repeatedly */
 	assert_int_equal(rig_map(rig, NULL)->path_count, 4);
 }
 
@@ -552,7 +555,7 @@ static void a_session_whose_disk_is_used_as_it_is_ends_by_force_only(void **stat
 
 	rig_log_in(rig, NULL);
 	rig->kernel.held_session = 2;
-	rig->kernel.disks_unknown = 12 * RIG_PORTALS; /* longer than users are waited for */
+	rig->kernel.disks_unknown = 12 * RIG_PORTALS; /* longer than the wait for users */
 	log_out_all(rig, &answer, false);
 	assert_int_equal(answer.cause, CAUSE_DISK_IN_USE);
 	assert_string_equal(answer.text, "session 2 stays: sdb is mounted at /mnt");
@@ -615,8 +618,8 @@ static void the_manager_closes_while_a_logout_waits(void **state)
 	rig->kernel.users = 1;
 	assert_int_equal(manager_logout(rig->manager, &which, false, NULL, NULL), 0);
 	rig_restart(rig);
-	rig_run(rig, has_four_up); /* it was forgotten */
-	assert_int_equal(rig->kernel.expected_maps, 1); /* told before it is published */
+	rig_run(rig, has_four_up); /* the logout was dropped */
+	assert_int_equal(rig->kernel.expected_maps, 1); /* announced before it is published */
 	assert_int_equal(rig->kernel.expected_timeout_ms, 900000);
 }
 
@@ -654,7 +657,7 @@ static void trouble_with_a_map_is_told_once(void **state)
 		rig->events->map_trouble(rig->manager, rig_map(rig, NULL)->id, &fault);
 	assert_int_equal(events_about(rig, "map", fault.text), 1);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_four_up); /* another table: its trouble is news */
+	rig_run(rig, has_four_up); /* an error for a new table is reported again */
 	rig->events->map_trouble(rig->manager, rig_map(rig, NULL)->id, &fault);
 	assert_int_equal(events_about(rig, "map", fault.text), 2);
 }
@@ -766,7 +769,7 @@ static void views_tell_devices(void **state)
 	assert_string_equal(rig_map_told(rig, "socket"), "");
 }
 
-/* ---- units ---- */
+/* ---- LUNs ---- */
 
 static bool has_grown(struct rig *rig)
 {
@@ -816,7 +819,7 @@ static void a_unit_that_went_is_forgotten(void **state)
 	rig->units[1].present = false;
 	for (uint32_t id = 1; id <= 4; id++)
 		rig->events->unit_attention(rig->manager, id, 0, 0x3f, 0x0e);
-	rig_run(rig, four_units_were_forgotten); /* after the tables: the rig looks */
+	rig_run(rig, four_units_were_forgotten); /* the rig asserts that the tables change first */
 	assert_int_equal(status_of(rig).paths, 4);
 }
 
@@ -832,10 +835,10 @@ static void begin_with_two_units(struct rig *rig)
 	rig->portals_listed = 1;
 	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
-	rig->kernel.map_in_use = true; /* udev reads what is new */
+	rig->kernel.map_in_use = true; /* udev reads new devices */
 }
 
-/* Whoever reads from its map would wait for nothing, and keep it. */
+/* A process that reads from the map would wait in vain and keep the map open. */
 static void a_unit_that_its_target_took_away_is_not_waited_for_long(void **state)
 {
 	struct rig *rig = *state;
@@ -897,12 +900,12 @@ static void another_opinion_of_a_unit_is_told_once(void **state)
 	snprintf(opinion, 264, "360%028d02", 0);
 	for (size_t i = 0; i < 3; i++) {
 		rig_lose(rig, 1, PLANE_DOWN_RESET);
-		rig_run(rig, has_one_up); /* what we read ourselves counts */
+		rig_run(rig, has_one_up); /* the WWID that pathd read takes precedence */
 		assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 1);
 	}
 }
 
-/* An attention while a unit is probed has it probed again: until then nobody knows who it is. */
+/* A unit attention during a probe restarts the probe. The WWID is unknown until it completes. */
 static void a_unit_that_is_probed_again_has_no_identity_yet(void **state)
 {
 	struct rig *rig = *state;
@@ -918,9 +921,9 @@ static void a_unit_that_is_probed_again_has_no_identity_yet(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_WWID_MISMATCH), 0);
 }
 
-/* ---- what was there before ---- */
+/* ---- existing sessions and maps ---- */
 
-/* Names that nobody of ours chose may be in somebody's /etc/fstab. */
+/* A name that another program chose may be used in /etc/fstab. */
 static void a_map_that_was_there_keeps_its_name(void **state)
 {
 	struct rig *rig = *state;
@@ -957,7 +960,7 @@ static void running_sessions_are_taken_over(void **state)
 	uint8_t isid[6];
 
 	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
-	rig_log_in(rig, NULL); /* not persistent: what runs is kept anyway */
+	rig_log_in(rig, NULL); /* not persistent, but running sessions are adopted anyway */
 	strcpy(name, rig_map(rig, NULL)->name);
 	memcpy(isid, rig->sessions[3].isid, 6);
 	rig_restart(rig);
@@ -968,7 +971,7 @@ static void running_sessions_are_taken_over(void **state)
 	assert_int_equal(rig_map(rig, name)->path_count, 4);
 	assert_memory_equal(rig->sessions[3].isid, isid, 6);
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		assert_int_equal(rig->portals[i].logins, 1); /* that of the time before */
+		assert_int_equal(rig->portals[i].logins, 1); /* only the login before the restart */
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_eight_up);
 	assert_int_equal(rig->sessions[1].carried_logins, 1);
@@ -996,9 +999,9 @@ static void a_session_that_did_not_run_logs_in(void **state)
 	rig->portals[0].manner = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_three);
-	rig->nothing_lost = false; /* nobody knows any more what was */
+	rig->nothing_lost = false; /* the new daemon cannot know what was in flight */
 	rig_restart(rig);
-	/* It is given up for now: the maps need not wait for it. */
+	/* Adoption completes without this session, so that the maps do not wait for it. */
 	rig_run(rig, is_adopted);
 	assert_int_equal(status_of(rig).sessions, 4);
 	assert_int_equal(status_of(rig).sessions_up, 3);
@@ -1051,7 +1054,7 @@ static void sessions_of_iscsid_are_left_alone(void **state)
 	rig_run(rig, is_adopted);
 	assert_int_equal(status_of(rig).sessions, 0);
 	assert_int_equal(count_events_of(rig, EVENT_SESSION_NOT_ADOPTED), 1);
-	assert_int_equal(events_about(rig, "session", "adopt=all"), 1); /* the remedy */
+	assert_int_equal(events_about(rig, "session", "adopt=all"), 1); /* the suggested fix */
 }
 
 static void leave_to_us(struct rig *rig)
@@ -1071,10 +1074,10 @@ static void sessions_of_iscsid_are_taken_over_when_asked(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_one_up);
 	assert_int_equal(rig->sessions[1].carried_logins, 1);
-	assert_false(rig->isid_used_early); /* the one we gave it is stored by now */
+	assert_false(rig->isid_used_early); /* its new ISID is stored by now */
 }
 
-/* The kernel does not tell their secret; nor has any portal told of the target. */
+/* The kernel does not reveal the sessions' secret, and the target has not been discovered. */
 static void who_took_over_sessions_gives_them_a_secret(void **state)
 {
 	static const struct secret secret = { .bytes = "123456789abc", .length = 12 };
@@ -1120,7 +1123,7 @@ static void what_a_session_of_iscsid_lost_is_asked_for_with_its_own_isid(void **
 	assert_memory_not_equal(rig->sessions[1].isid, theirs, 6);
 	rig_run(rig, NULL);
 	rig->sessions[1].proven = 0;
-	rig_lose(rig, 1, PLANE_DOWN_RESET); /* now it is ours */
+	rig_lose(rig, 1, PLANE_DOWN_RESET); /* now it has pathd's ISID */
 	rig_run(rig, session_one_is_proven);
 	assert_int_equal(rig->portals[0].ordered, 2);
 	assert_memory_equal(rig->portals[0].last_isid, rig->sessions[1].isid, 6);

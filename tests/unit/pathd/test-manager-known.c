@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Maps that are made at boot: which are noted, and what the early daemon makes of that. */
+/*
+ * Tests of the file that lists the maps to create at boot: which maps are recorded in it, and how
+ * the early-boot instance uses it.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,8 +19,8 @@
 
 #define LUN(number) (1U << (number))
 
-static char wwid[128]; /* of unit 0 */
-static const char *line; /* what the file has behind it at the start; NULL: there is no file */
+static char wwid[128]; /* of LUN 0 */
+static const char *line; /* initial text after the WWID in the file; NULL: no file */
 static bool early;
 static unsigned int ports;
 
@@ -50,7 +53,7 @@ static struct rig *start(void **state, unsigned int port_count, const char *said
 	return *state;
 }
 
-/* What its first line has behind the WWID; "none": there is no file. */
+/* Return the text after the WWID in the file's first line, or "none" if there is no file. */
 static const char *noted(struct rig *rig)
 {
 	static char text[256];
@@ -73,7 +76,7 @@ static int learn_wwid(void **state)
 	return 0;
 }
 
-/* ---- which are noted ---- */
+/* ---- which maps are recorded ---- */
 
 static void a_map_of_another_transport_is_noted_until_it_is_removed(void **state)
 {
@@ -157,7 +160,7 @@ static void protection_is_noted(void **state)
 	assert_string_equal(noted(rig), " mpath0 protected\n");
 }
 
-/* ---- the early daemon ---- */
+/* ---- early-boot instance ---- */
 
 static void one_path_is_enough_for_a_known_map_which_has_its_name(void **state)
 {

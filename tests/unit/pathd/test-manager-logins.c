@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Logins that change while they are there: what is said of them again, and what is not. */
+/* Tests of changes to the options, credentials and names of existing logins. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,7 +47,7 @@ static void options_count_for_sessions_that_are_there(void **state)
 	login_set(&options.values, LOGIN_PATH_TIMEOUT, 1234);
 	login_set(&options.values, LOGIN_DATA_DIGEST, ISCSI_DIGEST_OFFER_CRC32C_NONE);
 	log_in(rig, &options);
-	assert_int_equal(rig->portals[0].logins, 1); /* nobody's I/O ends for that */
+	assert_int_equal(rig->portals[0].logins, 1); /* no reconnect, so I/O is not interrupted */
 	assert_int_equal(rig->sessions[1].path_timeout_ms, 1234);
 	assert_false(rig->portals[0].asked_for_digest);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
@@ -89,7 +89,7 @@ static void options_count_for_all_sessions_of_a_portal(void **state)
 	assert_int_equal(status_of(rig).sessions, 2 * RIG_PORTALS);
 }
 
-/* Whether its session is there or not. */
+/* This holds whether or not the login currently has a session. */
 static void what_is_said_of_a_stored_login_is_stored(void **state)
 {
 	struct rig *rig = *state;
@@ -104,13 +104,13 @@ static void what_is_said_of_a_stored_login_is_stored(void **state)
 		log_in(rig, &options);
 		rig_restart(rig);
 		rig_run(rig, has_four_up);
-		/* A login after a logout has new numbers. */
+		/* A login after a logout gets new session ids. */
 		assert_int_equal(rig->sessions[timeout_ms == 1000 ? 1 : 5].path_timeout_ms, timeout_ms);
 		log_out(rig);
 	}
 }
 
-/* ---- secrets that change at two ends ---- */
+/* ---- changing credentials on both sides ---- */
 
 static struct manager_login_options as_user(const char *user)
 {
@@ -134,7 +134,7 @@ static bool has_a_stranger(struct rig *rig)
 	return rig->portals[0].strangers > 0;
 }
 
-/* The session over the first portal, which had nothing on its way. */
+/* Drop the session to the first portal, with no writes in flight. */
 static void lose_one(struct rig *rig)
 {
 	uint32_t id = 0;
@@ -207,7 +207,7 @@ static void a_secret_may_change_here_first(void **state)
 	rig_run(rig, has_four_up);
 	let_in(rig, "after");
 	lose_for_a_while(rig);
-	/* Now the target has the new one, and the other is worth nothing any more. */
+	/* The target has accepted the new credentials, so the previous ones are no longer tried. */
 	let_in(rig, "before");
 	rig->portals[0].strangers = 0;
 	lose_one(rig);
@@ -229,7 +229,7 @@ static void a_target_may_refuse_without_a_word(void **state)
 	assert_int_equal(rig->portals[0].strangers, 1);
 }
 
-/* Else whoever refuses the new credentials would be spared the proof. */
+/* Otherwise a target could avoid authenticating itself by rejecting the new credentials. */
 static void a_target_that_is_to_prove_itself_is_not_asked_without(void **state)
 {
 	struct rig *rig = *state;
@@ -265,7 +265,7 @@ static int try_chap(struct rig *rig, bool one_way)
 	return answer.code;
 }
 
-/* The rig's target never does. */
+/* The rig's target never authenticates itself. */
 static void targets_prove_the_secret_that_is_set_for_all(void **state)
 {
 	struct rig *rig = *state;
@@ -275,7 +275,7 @@ static void targets_prove_the_secret_that_is_set_for_all(void **state)
 	log_out(rig);
 	assert_int_equal(try_chap(rig, false), 0);
 	rig_set_target_secret(rig, &theirs);
-	lose_for_a_while(rig); /* who was let in without is not shut out */
+	lose_for_a_while(rig); /* an existing one-way CHAP session still reconnects */
 	log_out(rig);
 	assert_true(try_chap(rig, false) < 0);
 	assert_int_equal(try_chap(rig, true), 0);
@@ -284,7 +284,7 @@ static void targets_prove_the_secret_that_is_set_for_all(void **state)
 	assert_int_equal(try_chap(rig, false), 0);
 }
 
-/* Nobody was logged in when it went, and so nobody kept it. */
+/* No session was logged in when the secret was removed, so none has it as previous credentials. */
 static void a_stored_login_outlives_the_secret_that_is_set_for_all(void **state)
 {
 	struct rig *rig = *state;
@@ -306,7 +306,7 @@ static void a_stored_login_outlives_the_secret_that_is_set_for_all(void **state)
 	assert_int_equal(rig_count_chap(rig), 4);
 }
 
-/* ---- the node's name ---- */
+/* ---- initiator name ---- */
 
 #define OLD_NAME "iqn.2026-01.org.example:old"
 #define NEW_NAME "iqn.2026-01.org.example:new"
@@ -350,7 +350,7 @@ static void a_renamed_node_keeps_its_storage(void **state)
 	assert_int_equal(rig->portals[0].strangers, 0);
 }
 
-/* The target shows its units to the old name only. */
+/* The target presents its LUNs only to the old initiator name. */
 static void rename_and_lose(struct rig *rig)
 {
 	rename_node(rig, OLD_NAME);
@@ -360,7 +360,7 @@ static void rename_and_lose(struct rig *rig)
 	lose_for_a_while(rig);
 }
 
-/* It lets everybody in. */
+/* The target accepts logins from any initiator name. */
 static void units_may_be_shown_to_the_old_name_only(void **state)
 {
 	struct rig *rig = *state;
@@ -376,7 +376,7 @@ static void units_may_be_shown_to_the_old_name_only(void **state)
 	assert_string_equal(rig->sessions[1].names.initiator_name, NEW_NAME);
 }
 
-/* As in the kernel plane: it gets the other name, and keeps its disks. */
+/* In the kernel data plane, the session changes its initiator name and keeps its disks. */
 static void a_kept_session_goes_back_to_the_old_name(void **state)
 {
 	struct rig *rig = *state;
@@ -409,7 +409,7 @@ static void a_login_that_a_file_says_stays_the_files(void **state)
 	assert_non_null(strstr(fault.text, "storage.conf"));
 }
 
-/* ---- the target's name ---- */
+/* ---- target name ---- */
 
 static bool has_three_up(struct rig *rig)
 {
@@ -422,13 +422,13 @@ static void a_target_hears_its_name_as_it_spells_it(void **state)
 	const struct manager_login_options persistent = { .persistent = true };
 
 	rig->spelling = "iqn.2026-01.org.example:Rig";
-	rig_log_in(rig, &persistent); /* by the name that people know */
-	rig->portals[0].manner = RIG_REFUSES; /* it is asked for its targets in vain */
+	rig_log_in(rig, &persistent); /* uses the normalized name */
+	rig->portals[0].manner = RIG_REFUSES; /* rediscovery fails */
 	rig_restart(rig);
 	rig_run(rig, has_three_up);
 }
 
-/* Whoever calls iscsiadm knows the target from somewhere else: no portal has told pathd of it. */
+/* A caller of iscsiadm knows the target from elsewhere; pathd has not discovered it. */
 static void one_that_is_not_listed_hears_it_as_its_caller_does(void **state)
 {
 	const struct manager_login_options unlisted = { .unlisted = true };
@@ -484,7 +484,7 @@ static void add_portal(struct rig *rig, const char *user)
 	assert_int_equal(answer.code, 0);
 }
 
-/* As logins do. */
+/* Normal logins do the same. */
 static void a_discovery_offers_another_algorithm(void **state)
 {
 	struct rig *rig = *state;
@@ -507,7 +507,7 @@ static void credentials_of_a_portal_change_there(void **state)
 	lose_for_a_while(rig);
 	log_out(rig);
 	let_in(rig, "latest");
-	add_portal(rig, "latest"); /* while nobody is logged in */
+	add_portal(rig, "latest"); /* while no session is logged in */
 	log_in(rig, NULL);
 	assert_int_equal(rig_count_chap(rig), 4);
 	assert_int_equal(rig->portals[0].strangers, 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sessions that are lost: reconnects, proofs, replaced units. */
+/* Tests of lost sessions: reconnects, write drains and replaced LUNs. */
 #include <errno.h>
 #include <semaphore.h>
 #include <setjmp.h>
@@ -19,7 +19,7 @@
 #include "pathd/state/pool.h"
 #include "pathd/state/store.h"
 
-/* ---- losses ---- */
+/* ---- connection losses ---- */
 
 static bool session_one_is_proven(struct rig *rig)
 {
@@ -35,15 +35,16 @@ static void a_lost_session_comes_back_on_a_new_nexus(void **state)
 	rig_log_in(rig, NULL);
 	nexus = rig->sessions[1].nexus;
 	memcpy(isid, rig->sessions[1].isid, 6);
+	/* No other portal may confirm the drain, even if this one is slow. */
 	for (unsigned int i = 1; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES; /* nobody else proves it, be this one slow */
+		rig->portals[i].manner = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_three); /* out of the table before it may come back */
+	rig_run(rig, has_three); /* the path leaves the table before it is enabled again */
 	rig_run(rig, has_four_up);
 	assert_true(rig->sessions[1].nexus > nexus);
 	rig_run(rig, session_one_is_proven);
 	assert_int_equal(rig->sessions[1].proven, nexus);
-	assert_int_equal(rig->barriers, 1); /* its login alone would prove nothing */
+	assert_int_equal(rig->barriers, 1); /* the login alone does not confirm the drain */
 	assert_memory_equal(rig->sessions[1].isid, isid, 6);
 	assert_int_equal(rig_map_path(rig_map(rig, NULL), 1)->nexus, rig->sessions[1].nexus);
 }
@@ -89,7 +90,7 @@ static bool the_map_queues(struct rig *rig)
 	return strcmp(rig_map_told(rig, "state"), "queueing") == 0;
 }
 
-/* File systems get over a pause, not over an error. */
+/* File systems survive a delay, but not an I/O error. */
 static void an_outage_is_waited_for(void **state)
 {
 	struct rig *rig = *state;
@@ -110,7 +111,7 @@ static void an_outage_is_waited_for(void **state)
 	assert_in_range(held_until_us, begun_us + 900000000, wall_clock_us() + 900000000);
 }
 
-/* A cluster manager stops the users of its disks, and that must end. */
+/* A cluster manager stops the users of its disks, and that must not hang. */
 static void a_protected_map_waits_for_seconds(void **state)
 {
 	struct rig *rig = *state;
@@ -165,7 +166,8 @@ static void another_portal_tells_for_a_dead_one(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, session_one_is_proven);
 	assert_int_equal(rig->sessions[1].proven, nexus);
-	assert_int_equal(rig->portals[1].ordered, 1); /* the login alone would prove nothing */
+	/* the login alone does not confirm the drain */
+	assert_int_equal(rig->portals[1].ordered, 1);
 	assert_int_equal(rig->sessions[1].nexus, 0);
 	assert_memory_equal(rig->portals[1].last_isid, rig->sessions[1].isid, 6);
 	rig->portals[0].manner = RIG_ANSWERS;
@@ -216,7 +218,10 @@ static void time_counts_while_nobody_answers(void **state)
 	assert_elapsed_ms(rig, lost_us, 500);
 }
 
-/* The last question of a probe takes until then: its answer and the end of the time come together. */
+/*
+ * Delay the last command of a probe until until_us, so that its response and the timeout arrive
+ * together.
+ */
 static void execute_until(struct plane *plane, struct plane_command *command)
 {
 	const struct timespec end = {
@@ -247,7 +252,7 @@ static void who_answers_at_the_last_moment_is_asked(void **state)
 	assert_int_equal(rig->barriers, 1);
 }
 
-/* Another login has the only place, at a portal that says nothing. */
+/* Another login, to an unresponsive portal, occupies the only login slot. */
 static void who_waits_for_its_turn_to_ask_loses_no_time(void **state)
 {
 	static const char other[] = "iqn.2026-01.org.example:other";
@@ -290,7 +295,10 @@ static void a_slow_answer_is_waited_for(void **state)
 	rig_run(rig, session_one_is_proven);
 }
 
-/* "Service unavailable": a controller that takes over says so, and one that is broken for good. */
+/*
+ * A controller reports "service unavailable" both during a takeover and when it is permanently
+ * broken.
+ */
 static void a_target_that_fails_is_waited_for_but_not_for_ever(void **state)
 {
 	struct rig *rig = *state;
@@ -330,7 +338,7 @@ static bool a_barrier_was_refused(struct rig *rig)
 	return rig->barriers > 0 && !rig->sessions[1].barrier;
 }
 
-/* Meanwhile the unit takes I/O through the other controller. */
+/* During the takeover, the LUN accepts I/O through the other controller. */
 static void a_takeover_is_waited_for(void **state)
 {
 	struct rig *rig = *state;
@@ -349,7 +357,7 @@ static void a_takeover_is_waited_for(void **state)
 	rig_run(rig, session_one_is_proven);
 }
 
-/* Somebody takes a path out because it is bad, and then it breaks with what was on its way. */
+/* An administrator disables a bad path, and its connection then fails with writes in flight. */
 static void a_path_out_of_use_tells_of_its_writes(void **state)
 {
 	struct rig *rig = *state;
@@ -373,7 +381,7 @@ static bool somebody_was_asked(struct rig *rig)
 	return rig->portals[1].ordered + rig->portals[2].ordered + rig->portals[3].ordered > 0;
 }
 
-/* The session has paths to other units, too. */
+/* The session must reconnect, because it may have paths to other LUNs, too. */
 static void a_stuck_unit_keeps_no_session_out(void **state)
 {
 	struct rig *rig = *state;
@@ -435,7 +443,7 @@ static void log_out_one(struct rig *rig, bool force, struct rig_answer *answer)
 	assert_int_equal(manager_logout(rig->manager, &which, force, &reply, NULL), 0);
 }
 
-/* The map has newer data for the unit, on its way over the other paths. */
+/* The map may be sending newer data to the LUN over the other paths. */
 static void a_logout_that_cuts_off_writes_asks_whether_they_are_over(void **state)
 {
 	struct rig *rig = *state;
@@ -475,11 +483,11 @@ static void a_lost_session_that_is_logged_out_still_asks_unless_forced(void **st
 	log_out_one(rig, true, &second);
 	rig_wait(rig, &second);
 	assert_true(first.done);
-	assert_int_equal(rig->sessions[1].proven, 0); /* only time tells now */
+	assert_int_equal(rig->sessions[1].proven, 0); /* only the timeout can end the drain now */
 	assert_int_equal(status_of(rig).sessions, 3);
 }
 
-/* With another ISID it would be a second session to that portal, stored beside the first. */
+/* A new ISID would create and store a second session to the same portal. */
 static void a_session_that_still_asks_is_the_one_that_logs_in_again(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
@@ -506,7 +514,10 @@ static void a_session_that_still_asks_is_the_one_that_logs_in_again(void **state
 	assert_int_equal(status_of(rig).persistents, 4);
 }
 
-/* It had the group's number before: a login there now is another nexus, and takes nothing. */
+/*
+ * The other portals have left the session's portal group. A login there is another I_T nexus and
+ * does not terminate the old commands.
+ */
 static void a_portal_that_changed_its_group_proves_nothing(void **state)
 {
 	struct rig *rig = *state;
@@ -523,7 +534,10 @@ static void a_portal_that_changed_its_group_proves_nothing(void **state)
 	rig_run(rig, has_four_up);
 }
 
-/* The second login there is the nexus of the first, which took nothing from the lost one either. */
+/*
+ * The second login in the new group only reinstates the first one, which did not terminate the
+ * commands of the lost session either.
+ */
 static void another_group_never_tells(void **state)
 {
 	struct rig *rig = *state;
@@ -606,7 +620,8 @@ static void a_target_asks_for_logout(void **state)
 	nexus = rig->sessions[2].nexus;
 	rig->events->session_async(rig->manager, 2, nexus, &async);
 	assert_int_equal(rig->sessions[2].logouts, 1);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 3); /* I/O has moved before the logout */
+	/* the path is removed before the logout */
+	assert_int_equal(rig_map(rig, NULL)->path_count, 3);
 	rig_run(rig, has_four_up);
 	assert_true(rig->sessions[2].nexus > nexus);
 }
@@ -656,7 +671,10 @@ static void nor_does_a_logout_response(void **state)
 	assert_in_range(session_one_pause_ms(rig), 50000, 60000);
 }
 
-/* Three times at once, then with pauses: no storm against a target that lets in and throws out. */
+/*
+ * The first three reconnects are immediate and later ones are delayed. This avoids a login storm
+ * against a target that accepts a login and then drops the connection.
+ */
 static void a_session_that_dies_young_is_paced(void **state)
 {
 	struct rig *rig = *state;
@@ -698,7 +716,7 @@ static void a_session_that_io_waits_for_is_soon_back(void **state)
 	}
 }
 
-/* Whatever is thought of its paths by then. */
+/* Checks the sessions only, whatever the state of their paths. */
 static bool all_are_up(struct rig *rig)
 {
 	return status_of(rig).sessions_up == 4;
@@ -740,7 +758,7 @@ static void a_dropping_target_tells_when_to_come_back(void **state)
 	rig_run(rig, has_four_up);
 }
 
-/* ---- a portal that has a name ---- */
+/* ---- portals with a host name ---- */
 
 struct stuck {
 	struct pool_job job;
@@ -768,7 +786,7 @@ static bool portal_has_refused(struct rig *rig)
 	return rig->portals[0].refusals > 0;
 }
 
-/* Whoever looks names up may wait for a disk that waits for this session. */
+/* The name resolver may be waiting for a disk that depends on this session. */
 static void a_named_portal_needs_no_name_server_to_come_back(void **state)
 {
 	static struct stuck stuck = { .job = { .run = run_stuck, .done = on_stuck } };
@@ -788,10 +806,10 @@ static void a_named_portal_needs_no_name_server_to_come_back(void **state)
 	assert_int_equal(answer.code, 0);
 
 	sem_init(&stuck.end, 0, 0);
-	pool_submit(rig->pool, &stuck.job); /* the rig has one thread for names */
+	pool_submit(rig->pool, &stuck.job); /* the rig has one thread for name lookups */
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, one_is_up);
-	/* The next attempt asks for the name, in vain. */
+	/* After a failed attempt, the next one tries a name lookup, which hangs. */
 	rig->portals[0].manner = RIG_REFUSES;
 	rig->portals[0].refusals = 0;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
@@ -819,7 +837,7 @@ static void a_rescan_ends_with_its_connection(void **state)
 	assert_int_equal(answer.parts, 1);
 }
 
-/* The disk is full until something of CHAP is kept. */
+/* Simulate a full disk: storing an ISID fails until the chap_memory table has a row. */
 static void an_isid_that_was_not_kept_is_written_again(void **state)
 {
 	struct rig *rig = *state;
@@ -851,7 +869,7 @@ static void an_isid_that_was_not_kept_is_written_again(void **state)
 	assert_false(rig->isid_used_early);
 }
 
-/* The disk is full as soon as something of CHAP is kept. */
+/* Simulate a full disk: storing an ISID fails once the chap_memory table has a row. */
 static void a_known_isid_is_not_written_again(void **state)
 {
 	struct rig *rig = *state;
@@ -887,7 +905,7 @@ static bool session_one_is_back(struct rig *rig)
 	return session_one_is_proven(rig) && has_four_sessions_up(rig);
 }
 
-/* The disk is slow: it needs as long for the same write over whichever path. */
+/* A slow disk takes equally long for the resent write on any path. */
 static void silence_that_follows_the_writes_is_waited_out(void **state)
 {
 	struct rig *rig = *state;
@@ -907,7 +925,7 @@ static void silence_that_follows_the_writes_is_waited_out(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_PATH_TIMEOUT_EXTENDED), rig->all_lost ? 4 : 1);
 }
 
-/* A thousand maps on it are no reason to look at them a thousand times. */
+/* The session's timeouts are updated once, not once for each of possibly thousands of maps. */
 static void a_silent_target_costs_one_look_for_each_session(void **state)
 {
 	struct rig *rig = *state;

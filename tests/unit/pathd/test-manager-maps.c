@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Maps and their paths: policies, sizes, names, port groups. */
+/* Tests of maps and their paths: policies, sizes, names and port groups. */
 #include <errno.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -81,7 +81,7 @@ static void a_map_is_forgotten_once_its_unit_is_gone(void **state)
 	strcpy(name, rig_map(rig, NULL)->name);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_map_forget(rig->manager, name, false, &reply, &fault), -EBUSY);
-	reboot(rig); /* nobody logs in again */
+	reboot(rig); /* the login is not persistent */
 	assert_int_equal(gone_maps(rig), 1);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_map_forget(rig->manager, name, false, &reply, &fault), 0);
@@ -112,7 +112,7 @@ static void store_gone_map(struct rig *rig, enum dsm_reservation_intent intent,
 	rig_restart(rig);
 }
 
-/* The unit could come back, and nobody would know of them. */
+/* If the LUN reappeared, pathd would no longer know about its keys and fences. */
 static void keys_and_fences_are_forgotten_by_force_only(void **state)
 {
 	static const enum dsm_reservation_intent ties[] = {
@@ -132,7 +132,7 @@ static void keys_and_fences_are_forgotten_by_force_only(void **state)
 	store_gone_map(rig, DSM_RESERVATION_OUT, STORE_FENCE_OPEN);
 	assert_int_equal(manager_map_forget(rig->manager, "far", false, &reply, &fault), -EBUSY);
 	assert_int_equal(manager_map_forget(rig->manager, "far", true, &reply, &fault), 0);
-	assert_int_equal(gone_maps(rig), 0); /* so a unit that comes back just now is a new one */
+	assert_int_equal(gone_maps(rig), 0); /* a LUN that reappears now is treated as new */
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	rig_restart(rig);
@@ -153,12 +153,12 @@ static void a_map_that_stays_on_disk_is_not_forgotten(void **state)
 	rig_wait(rig, &answer);
 	assert_true(answer.code < 0);
 	assert_int_equal(gone_maps(rig), 1);
-	reply = rig_reply(&answer); /* and can be found again */
+	reply = rig_reply(&answer); /* the record can still be found */
 	assert_int_equal(manager_map_forget(rig->manager, "far", false, &reply, &fault), 0);
 	rig_wait(rig, &answer);
 }
 
-/* Map before vendor and product before [map] before what is built in. */
+/* The precedence is: the map's own setting, [device] section, [map] section, built-in default. */
 static void the_most_special_policy_counts(void **state)
 {
 	static const char general[] = "[map]\npolicy = least-blocks\n";
@@ -243,7 +243,7 @@ static void a_path_is_tested_with_a_read(void **state)
 		    "[map]\nverify-interval = 20\nverify-with = read\nmarginal-failures = 0\n");
 	rig_run(rig, has_read_each_path);
 	assert_true(has_four(rig));
-	/* A bad first block is not the path's fault. */
+	/* A medium error in the first block is not a path failure. */
 	rig->reads = 0;
 	rig->reads_fail = true;
 	rig_run(rig, has_read_each_path);
@@ -279,7 +279,7 @@ static void weights_follow_the_portal_over_a_restart(void **state)
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
 	map = rig_map(rig, NULL);
-	for (size_t i = 0; i < 4; i++) /* persistent sessions keep their order, so their numbers */
+	for (size_t i = 0; i < 4; i++) /* persistent sessions keep their ids */
 		assert_int_equal(map->paths[i].weight, map->paths[i].session_id * 10);
 }
 
@@ -310,7 +310,7 @@ static void the_last_path_of_a_used_map_is_not_failed(void **state)
 	rig->events->map_clients(rig->manager, rig_map(rig, NULL)->id, 2);
 	assert_int_equal(manager_path_fail(rig->manager, path_id, false, &fault), -EBUSY);
 	assert_int_equal(manager_path_fail(rig->manager, path_id, true, &fault), 0);
-	/* The number of a session says nothing to who reads the log later. */
+	/* A session id would mean nothing to a later reader of the log. */
 	assert_true(events_about(rig, "path", "mpath0 through 127.0.0.1:") > 0);
 }
 
@@ -335,7 +335,7 @@ static void a_unit_that_grew_is_served_bigger(void **state)
 	assert_int_equal(rig_map(rig, NULL)->path_count, 4);
 }
 
-/* Volumes are attached side by side, and each call of iscsiadm looks at all sessions. */
+/* Volumes are attached concurrently, and each iscsiadm call rescans all sessions. */
 static void two_may_look_for_units_at_once(void **state)
 {
 	struct rig *rig = *state;
@@ -354,7 +354,7 @@ static void two_may_look_for_units_at_once(void **state)
 	assert_int_equal(second.code, 0);
 }
 
-/* A check condition that an I/O on the path of this session met. */
+/* Report that an I/O on this session's path got a CHECK CONDITION with this sense data. */
 static void meet_sense(struct rig *rig, uint32_t session_id, uint8_t key, uint8_t asc, uint8_t ascq)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
@@ -424,7 +424,10 @@ static void the_last_unit_goes_although_its_number_is_listed(void **state)
 	rig_run(rig, has_four);
 }
 
-/* The list is asked for anew with room for all, and what is not in its first part is not taken for gone. */
+/*
+ * REPORT LUNS is repeated with a larger buffer, and LUNs beyond the first response are not treated
+ * as removed.
+ */
 static void a_list_of_many_units_is_read_to_its_end(void **state)
 {
 	struct rig *rig = *state;
@@ -450,7 +453,10 @@ static bool nothing_is_left_out(struct rig *rig)
 	return has_two_maps(rig) && sessions_that_left_out(rig) == 0;
 }
 
-/* They are told once, however often the target lists them, and found when they become disks. */
+/*
+ * Skipped LUNs are reported once, however often the target lists them, and are detected when they
+ * become disks.
+ */
 static void what_is_no_disk_is_left_out(void **state)
 {
 	struct rig *rig = *state;
@@ -468,7 +474,7 @@ static void what_is_no_disk_is_left_out(void **state)
 	assert_string_equal(rig_session_told(rig, 1, "left_out"),
 			    "LUN 1: EXAMPLE Universal Xport, for managing the array; LUN 2: enclosure");
 	commands = rig->commands;
-	while (rig->commands < commands + 50) /* several lists */
+	while (rig->commands < commands + 50) /* several scans */
 		assert_true(sd_event_run(rig->event, 1000000) >= 0);
 	assert_int_equal(count_events_of(rig, EVENT_LUN_UNSUPPORTED), 8);
 	rig->units[1].present = false;
@@ -507,12 +513,12 @@ static void port_groups_make_groups_of_paths(void **state)
 	assert_int_equal(rig_map_path(rig_map(rig, NULL), 1)->group, 0);
 	assert_int_equal(manager_policy_set(rig->manager, rig_map(rig, NULL)->name, "round-robin",
 					    NULL, 0, NULL, &fault),
-			 -EINVAL); /* it would use ports that are not for it */
+			 -EINVAL); /* it would use non-optimized ports */
 	rig->alua_states[1] = DSM_ALUA_NON_OPTIMIZED;
 	rig->alua_states[2] = DSM_ALUA_NON_OPTIMIZED;
 	rig->alua_states[3] = DSM_ALUA_OPTIMIZED;
 	rig->alua_states[4] = DSM_ALUA_OPTIMIZED;
-	meet(rig, 1, 0x2a, 0x06); /* told to one path, true for all */
+	meet(rig, 1, 0x2a, 0x06); /* reported on one path, applies to all */
 	rig_run(rig, second_half_leads);
 	assert_int_equal(paths_in_group(rig, 0), 2);
 }
@@ -527,7 +533,7 @@ static bool no_map_is_in_order(struct rig *rig)
 	return status_of(rig).maps_ok == 0;
 }
 
-/* Half of the ports of many storage systems never carry I/O until the other half is gone. */
+/* On many arrays, half of the ports handle no I/O until the other half fails. */
 static void a_map_with_standby_ports_is_in_order(void **state)
 {
 	struct rig *rig = *state;
@@ -569,7 +575,10 @@ static void own(struct rig *rig, uint32_t first, uint32_t second)
 	rig->foreign = ~(1U << first | 1U << second);
 }
 
-/* One controller of an array without port groups takes reads and writes, and it may be another one later. */
+/*
+ * On an array without port groups, only one controller accepts reads and writes, and the owner can
+ * change.
+ */
 static void paths_of_a_controller_that_does_not_own_the_unit_stand_by(void **state)
 {
 	struct rig *rig = *state;
@@ -582,7 +591,7 @@ static void paths_of_a_controller_that_does_not_own_the_unit_stand_by(void **sta
 	rig_run(rig, last_two_carry);
 	assert_true(a_map_is_in_order(rig));
 	rig->reads = 0;
-	rig_run(rig, has_read_each_path); /* whoever answers all but reads proves nothing */
+	rig_run(rig, has_read_each_path); /* only a successful read shows ownership */
 	assert_true(last_two_carry(rig));
 	own(rig, 1, 2);
 	meet_sense(rig, 3, 5, 0x94, 1);
@@ -603,7 +612,7 @@ static bool all_are_refused(struct rig *rig)
 	return disowned == 4 && status_of(rig).maps_no_path == 1;
 }
 
-/* The owner is gone, and the array moves the unit only when somebody asks. */
+/* The owning controller has failed, and the array moves the LUN only on request. */
 static void a_unit_that_no_controller_serves_is_told(void **state)
 {
 	struct rig *rig = *state;
@@ -616,7 +625,10 @@ static void a_unit_that_no_controller_serves_is_told(void **state)
 	assert_int_equal(events_about(rig, "map", "do not own the unit"), 1);
 }
 
-/* A plane that says no more than that a path failed: a read finds out, and the path does not flap. */
+/*
+ * If the data plane reports no cause for a path failure, a test read determines it, so that the
+ * path does not flap.
+ */
 static void a_path_that_failed_for_no_known_reason_is_read(void **state)
 {
 	struct rig *rig = *state;
@@ -643,7 +655,7 @@ static void join_reasons(void *owner, const struct manager_refusal_view *view)
 	snprintf(told + strlen(told), 500 - strlen(told), "%s: %s\n", view->object, view->reason);
 }
 
-/* Each of a thousand writes says so, on each path. */
+/* Thousands of writes on every path may return the same sense data. */
 static void what_a_unit_complains_of_is_told_once(void **state)
 {
 	struct rig *rig = *state;
@@ -710,7 +722,7 @@ static void names_are_checked_and_kept(void **state)
 	assert_null(rig_map(rig, NULL));
 }
 
-/* Both would begin with the same settings, and the second write undo the first. */
+/* Both commands would start from the same settings, and the second write would undo the first. */
 static void a_map_is_changed_by_one_at_a_time(void **state)
 {
 	struct rig *rig = *state;
@@ -763,7 +775,7 @@ static void a_new_name_comes_with_the_next_change_at_last(void **state)
 	assert_string_equal(rig_map(rig, NULL)->name, "vol0");
 }
 
-/* The state database is busy while the gate is locked. */
+/* A job that blocks the state database's thread while the mutex is locked. */
 struct busy_store {
 	struct pool_job job;
 	pthread_mutex_t gate;
@@ -816,7 +828,7 @@ static void ignore_map(void *owner, const struct manager_map_view *view)
 {
 }
 
-/* The plane may have to ask the kernel for them, for each of a thousand. */
+/* The data plane may have to query the kernel for each of thousands of objects. */
 static void counters_are_read_when_they_are_wanted(void **state)
 {
 	struct rig *rig = *state;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* With join = proven: which new targets get their part of a map's writes? */
+/*
+ * Tests of "join = proven": a new target joins a map only after a temporary probe key has shown
+ * that it presents the same logical unit.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,7 +50,7 @@ static size_t keys(void)
 	return reserve->units[0].registration_count;
 }
 
-/* Once and for all: after a restart nobody asks again. */
+/* The result is stored, so the verification is not repeated after a restart. */
 static void a_new_target_leaves_a_mark_once(void **state)
 {
 	struct rig *rig = reserve->rig;
@@ -82,7 +85,7 @@ static void a_twin_of_the_unit_stays_out(void **state)
 	assert_int_equal(refusals_of(rig).count, 0);
 }
 
-/* Nor does it get the map by being there first. */
+/* An unverified target does not get the map by logging in first, either. */
 static void a_new_target_waits_for_one_that_is_known(void **state)
 {
 	struct rig *rig = reserve->rig;
@@ -127,7 +130,7 @@ static void a_mark_survives_no_lost_connection(void **state)
 	reserve->hold = true;
 	log_in(rig, BETA, 1, &persistent);
 	rig_run(rig, a_change_is_held);
-	rig_reserve_pass_one(reserve); /* REGISTER; what would take it back is not sent any more */
+	rig_reserve_pass_one(reserve); /* execute REGISTER; the unregistration is never sent */
 	rig_run(rig, a_change_is_held);
 	while (keys() == 0 || reserve->held == 0)
 		assert_true(sd_event_run(rig->event, 10000) >= 0);
@@ -138,7 +141,7 @@ static void a_mark_survives_no_lost_connection(void **state)
 	assert_int_equal(keys(), 0);
 }
 
-/* The map is there, but nobody who could look. */
+/* The map exists, but has no usable path through which to read the probe key. */
 static void a_new_target_is_asked_again(void **state)
 {
 	struct rig *rig = reserve->rig;
@@ -167,7 +170,7 @@ static void a_protected_unit_needs_no_mark(void **state)
 	rig_run(rig, both_are_in);
 	assert_int_equal(sim_unit_count(&reserve->units[0], rig_node_key(1)), 2);
 	assert_int_equal(keys(), 2);
-	assert_int_equal(reserve->changes, 3); /* two keys and the reservation */
+	assert_int_equal(reserve->changes, 3); /* two registrations and the reservation */
 }
 
 static void a_second_lun_of_the_same_logical_unit_joins(void **state)

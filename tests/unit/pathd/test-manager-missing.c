@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Fences without an array that may be missing, and what becomes of it when it is back. */
+/*
+ * Tests of fencing while an array that is optional for fencing ("may-be-missing") is unavailable,
+ * and of what happens when it returns.
+ */
 #include <errno.h>
 
 #include "manager-reserve-steps.h"
 #include "pathd/manager/internal.h"
 
-/* A unit that is silent keeps the command from its end. */
+/* Does not wait for the login, because an unresponsive LUN keeps it from completing. */
 static void begin_login(void)
 {
 	assert_int_equal(manager_login(reserve->rig->manager, RIG_TARGET, NULL, 0, NULL, NULL, NULL), 0);
@@ -34,7 +37,7 @@ static const char *identity_of(unsigned int lun)
 	return rig_map(reserve->rig, name_of(lun))->identity;
 }
 
-static char unit_two[128]; /* its map's name */
+static char unit_two[128]; /* name of the map of LUN 2 */
 
 static void go_on_without_unit_two(uint32_t peers[3])
 {
@@ -64,7 +67,7 @@ static bool all_are_used(struct rig *rig)
 	       rig->maps[2].path_count == 4;
 }
 
-/* Until then a path to it would be one too early. */
+/* Returns true once the peer is fenced on LUN 2. Asserts that no path is enabled before that. */
 static bool the_fence_came_first(struct rig *rig)
 {
 	const struct rig_map *map = rig_map(rig, unit_two);
@@ -100,7 +103,7 @@ static void an_open_fence_outlives_the_daemon(void **state)
 	check_the_open_fence();
 }
 
-/* The daemon knows such a unit by its record only. */
+/* The daemon knows this LUN only from its database record. */
 static void a_unit_not_seen_since_the_start_may_be_missing(void **state)
 {
 	static const char away[] = "iqn.2026-01.org.example:away";
@@ -180,7 +183,7 @@ static void an_open_fence_that_fails_again_is_no_news(void **state)
 	reserve->units[2].quirks = SIM_NO_ABORT;
 	bring_unit_two_back();
 	rig_run(reserve->rig, the_fence_has_failed);
-	let_pass(1000); /* time for several tries */
+	let_pass(1000); /* time for several attempts */
 	assert_int_equal(manager_subscribe(reserve->rig->manager, 0, count_failures, &failures,
 					   &subscription, NULL),
 			 0);
@@ -188,7 +191,7 @@ static void an_open_fence_that_fails_again_is_no_news(void **state)
 	assert_int_equal(failures, 1);
 }
 
-/* As after a start, when the cluster manager is faster than the logins. */
+/* This happens after a start, when the cluster manager is faster than the logins. */
 static void who_joins_waits_for_a_unit_that_may_be_missing(void **state)
 {
 	const struct manager_reservation_order unfence = { .order.verb = DSM_RESERVATION_UNFENCE };
@@ -228,7 +231,10 @@ static void reserve_reports_a_skipped_missing_lun(void **state)
 	assert_int_equal(count_events_of(reserve->rig, EVENT_MISSING_LUN_SKIPPED), 1);
 }
 
-/* The other node may see those that are missing here, and be allowed to do without this one. */
+/*
+ * The peer may reach the LUNs that are missing here, and be allowed to fence without the one that
+ * this node reaches.
+ */
 static void who_sees_less_than_half_does_not_win(void **state)
 {
 	struct rig *rig = reserve->rig;
@@ -248,7 +254,7 @@ static void who_sees_less_than_half_does_not_win(void **state)
 	assert_int_equal(registrations(0, 2), 0);
 }
 
-/* Cut off from each other, each of two nodes could find its own array, and do without the other's. */
+/* In a partition, each of two nodes could reach only its own array and fence without the other. */
 static void where_all_may_be_missing_nobody_wins(void **state)
 {
 	struct rig_answer answer;
@@ -310,7 +316,7 @@ static bool unit_two_is_used(void)
 	return map && map->path_count > 0;
 }
 
-/* Node 2 was fenced on the others while unit two was missing, and that is back now. */
+/* Node 2 was fenced on the other LUNs while LUN 2 was missing. LUN 2 has now returned. */
 static void check_the_outcast(void)
 {
 	rig_run(reserve->rig, an_outcast_was_told);
@@ -320,7 +326,10 @@ static void check_the_outcast(void)
 	rig_run(reserve->rig, all_are_used);
 }
 
-/* Another node fenced it while unit two was missing, and this one sees the unit first. */
+/*
+ * Another node fenced node 2 while LUN 2 was missing, and this node is the first to reach LUN 2
+ * again.
+ */
 static void nobody_uses_a_unit_beside_an_outcast(void **state)
 {
 	uint32_t peers[3];
@@ -351,7 +360,7 @@ static bool unit_two_has_joined(struct rig *rig)
 	return strcmp(told_of(unit_two, "/0/state"), "joined") == 0;
 }
 
-/* The only unit that can tell comes a moment later. */
+/* The only LUN that decides fences becomes available a moment later. */
 static void a_boot_hides_no_outcast(void **state)
 {
 	struct rig *rig = reserve->rig;
@@ -380,7 +389,7 @@ static bool it_is_the_outcast(struct rig *rig)
 	return count_events_of(rig, EVENT_FENCED_NODE_REGISTERED) > 0 && was_told("this node");
 }
 
-/* Cut off from the unit that is back, it was fenced on the others. */
+/* This node was fenced on the other LUNs while it could not reach LUN 2. */
 static void an_outcast_uses_no_unit_that_is_back(void **state)
 {
 	const struct rig_map *map;
@@ -398,7 +407,7 @@ static void an_outcast_uses_no_unit_that_is_back(void **state)
 	assert_true(!map || map->path_count == 0);
 }
 
-/* Who is in everywhere is none. */
+/* A peer that is registered on all LUNs is not considered fenced. */
 static void a_unit_that_is_back_is_used_beside_others(void **state)
 {
 	uint32_t peers[3];
@@ -425,7 +434,10 @@ static bool the_fence_is_given_up(struct rig *rig)
 	return state_of_open_fence() == STORE_FENCE_GIVEN_UP;
 }
 
-/* A single key may have been on its way when it was fenced. */
+/*
+ * A single registration may have been in flight during the fence, so it does not show that the peer
+ * was unfenced.
+ */
 static void who_was_let_in_again_is_not_fenced_for_the_past(void **state)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 2, 1 };
@@ -434,10 +446,10 @@ static void who_was_let_in_again_is_not_fenced_for_the_past(void **state)
 
 	lose_unit_two_and_fence();
 	rig_peer(reserve, 0, rig_node_key(2));
-	let_pass(300); /* several looks at the keys */
+	let_pass(300); /* several reads of the keys */
 	assert_int_equal(state_of_open_fence(), STORE_FENCE_OPEN);
 	login = sim_unit_login(unit, &port);
-	while (registrations(0, 2) < 2) /* the first meets the attention of its login */
+	while (registrations(0, 2) < 2) /* the first attempt gets the login's unit attention */
 		sim_unit_change(unit, login, SCSI_PR_REGISTER, 0, 0, rig_node_key(2));
 	rig_run(reserve->rig, the_fence_is_given_up);
 	assert_true(was_told("the open fence of node 2 is over: it was let in again"));
@@ -447,7 +459,7 @@ static void who_was_let_in_again_is_not_fenced_for_the_past(void **state)
 	assert_int_equal(registrations(2, 2), 1);
 }
 
-/* It was let in again since, and left these units: who it is cut off from, they do not tell. */
+/* The peer has since rejoined and then left these LUNs, so they cannot decide the new fence. */
 static void a_fence_of_before_decides_nothing(void **state)
 {
 	struct rig_answer answer;
@@ -472,7 +484,7 @@ static void a_fence_of_before_decides_nothing(void **state)
 	assert_int_equal(answer.failed_parts, 0);
 }
 
-/* It was missing when this node got another key, and has the former one still. */
+/* LUN 2 was missing when this node changed its key, so it still has the previous key. */
 static void who_has_another_key_is_no_outcast(void **state)
 {
 	struct manager_reservation_order rekey = { .order.verb = DSM_RESERVATION_REKEY };

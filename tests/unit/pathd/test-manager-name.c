@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How a host gets its first initiator name, and that it keeps it. */
+/* Tests of how a host gets its first initiator name and keeps it. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,9 @@
 
 #include "manager-rig-checks.h"
 
-/* A file as open-iscsi writes it; gone with the state folder. */
+/*
+ * Write an initiatorname.iscsi file in open-iscsi's format. It is removed with the state directory.
+ */
 static const char *write_file(struct rig *rig, const char *text)
 {
 	static char path[96];
@@ -30,7 +32,7 @@ static const char *write_file(struct rig *rig, const char *text)
 	return path;
 }
 
-/* As if the next start were the first one. */
+/* Restart the manager without a stored name, as on the first start. */
 static void start_first(struct rig *rig)
 {
 	rig_restart_changed(rig, "UPDATE node SET name = ''");
@@ -71,7 +73,10 @@ static void an_unusable_name_is_replaced(void **state)
 	assert_int_equal(iscsi_name_check(manager_node_name(rig->manager), NULL), 0);
 }
 
-/* Targets may know the host by a name that only root may read: that is worth a word. */
+/*
+ * Targets may know the host by a name in a file that only root can read. A read error is therefore
+ * worth a warning, unlike a missing file.
+ */
 static void no_name_is_not_one_that_cannot_be_read(void **state)
 {
 	char name[ISCSI_NAME_SIZE];
@@ -92,7 +97,7 @@ static void a_name_that_targets_know_stays(void **state)
 	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.io.pathd:node1");
 }
 
-/* ---- a login with a name of its own ---- */
+/* ---- per-login initiator names ---- */
 
 #define OWN "iqn.2026-01.org.example:pool"
 
@@ -157,7 +162,7 @@ static void what_a_login_says_comes_before_a_stored_name(void **state)
 	assert_string_equal(rig_session_told(rig, 5, "initiator"), manager_node_name(rig->manager));
 }
 
-/* Two hosts of one name, as all that are called localhost. */
+/* Many hosts share a host name such as localhost, but must get different initiator names. */
 static void no_two_names_are_alike(void **state)
 {
 	char names[2][ISCSI_NAME_SIZE];

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Disks of other transports: which become maps, and what there is no login for. */
+/*
+ * Tests of non-iSCSI disks: which of them get maps, and how their ports handle iSCSI-only commands.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +16,7 @@
 
 #define LUN(number) (1U << (number))
 
-/* Unit 0 is behind both ports, unit 1 is a disk of the host alone. */
+/* LUN 0 is reachable through both ports. LUN 1 has a single path, like a local disk. */
 static void two_ports(struct rig *rig)
 {
 	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
@@ -65,7 +67,7 @@ static void a_single_disk_is_left_in_peace_until_its_second_path_comes(void **st
 	rig_run(rig, is_adopted);
 	assert_int_equal(status_of(rig).maps, 0);
 	commands = rig->commands;
-	for (unsigned int turn = 0; turn < 20; turn++) /* several times the interval of checks */
+	for (unsigned int turn = 0; turn < 20; turn++) /* several check intervals */
 		assert_true(sd_event_run(rig->event, 20000) >= 0);
 	assert_int_equal(rig->commands, commands);
 	rig_tell_port(rig, 12, "3:0:0", LUN(0));
@@ -171,7 +173,7 @@ static void a_disk_joins_the_map_of_its_unit(void **state)
 	rig_run(rig, has_five);
 }
 
-/* ---- units and ports come and go ---- */
+/* ---- hotplug of LUNs and ports ---- */
 
 static bool has_two_maps_of_two(struct rig *rig)
 {
@@ -199,12 +201,12 @@ static void units_follow_the_port(void **state)
 	rig->sessions[2].luns = LUN(1);
 	rig->events->nexus_luns(rig->manager, 2);
 	rig_run(rig, has_three_paths);
-	assert_int_equal(rig->kernel.unit_forgets, 0); /* the device has gone already */
+	assert_int_equal(rig->kernel.unit_forgets, 0); /* the disk was already removed */
 	rig->sessions[2].luns = 0;
 	rig->events->nexus_luns(rig->manager, 2);
 	rig_run(rig, has_one_session);
 	assert_int_equal(rig->sessions[2].forgets, 1);
-	assert_int_equal(status_of(rig).maps, 2); /* they are known by now */
+	assert_int_equal(status_of(rig).maps, 2); /* both have map records by now */
 	rig_tell_port(rig, 13, "3:0:0", LUN(0) | LUN(1));
 	rig_run(rig, has_two_maps_of_two);
 }
@@ -226,10 +228,10 @@ static void a_port_that_lost_its_last_unit_comes_back_as_a_new_one(void **state)
 	rig_tell_port(rig, 13, "3:0:0", LUN(0));
 	rig_run(rig, has_a_whole_map);
 	assert_int_equal(status_of(rig).sessions, 2);
-	assert_int_equal(status_of(rig).paths, 3); /* of which one is alone on its unit */
+	assert_int_equal(status_of(rig).paths, 3); /* one is the only path to its LUN */
 }
 
-/* ---- what there is no login for ---- */
+/* ---- iSCSI-only commands ---- */
 
 static void check_port(struct rig *rig, uint32_t session_id, const char *name)
 {
@@ -258,7 +260,8 @@ static void ports_are_shown_and_refuse_logins_by_name(void **state)
 	assert_non_null(strstr(fault.text, "scsi_debug"));
 	assert_int_equal(manager_logout(rig->manager, &by_name, true, NULL, &fault), -EOPNOTSUPP);
 	assert_non_null(strstr(fault.text, "3:0:0"));
-	assert_int_equal(manager_logout(rig->manager, &all, true, NULL, &fault), 0); /* from none */
+	/* selects no port */
+	assert_int_equal(manager_logout(rig->manager, &all, true, NULL, &fault), 0);
 	assert_int_equal(manager_session_drop(rig->manager, 1, &fault), -EOPNOTSUPP);
 	assert_int_equal(manager_login(rig->manager, "2:0:0", NULL, 0, NULL, NULL, &fault),
 			 -EOPNOTSUPP);
@@ -294,13 +297,13 @@ static void weights_follow_the_port_over_a_restart(void **state)
 	rig_run(rig, is_adopted);
 	map = rig_map(rig, NULL);
 	assert_int_equal(map->path_count, 2);
-	for (size_t i = 0; i < map->path_count; i++) /* found in the same order */
+	for (size_t i = 0; i < map->path_count; i++) /* the ports are found in the same order */
 		assert_int_equal(map->paths[i].weight, map->paths[i].session_id * 10);
 }
 
-/* ---- many of them ---- */
+/* ---- many LUNs ---- */
 
-#define MANY 12 /* more than a port's are looked at in one go */
+#define MANY 12 /* more than one port probes concurrently */
 
 static void many_units(struct rig *rig)
 {
@@ -321,7 +324,7 @@ static void new_maps_wait_until_all_units_are_known(void **state)
 
 	*state = rig;
 	rig_run(rig, is_adopted);
-	rig_restart(rig); /* as after a boot, with the records of the maps */
+	rig_restart(rig); /* with the records of the maps, as after a reboot */
 	memset(rig->maps, 0, sizeof(rig->maps));
 	rig_run(rig, has_a_map);
 	assert_int_equal(status_of(rig).paths_usable, 2 * MANY);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The manager's side of persistent reservations: which paths are published when. */
+/* Tests of persistent reservations in the manager, mainly of when paths are published. */
 #include <errno.h>
 
 #include "base/bytes.h"
@@ -10,7 +10,7 @@
 
 #define FOREIGN_KEY 0x1122334455660001
 
-/* ---- what is asked again and again ---- */
+/* ---- predicates ---- */
 
 static size_t path_count(void)
 {
@@ -41,7 +41,7 @@ static bool is_blocked(struct rig *rig)
 	return map && map->blocked;
 }
 
-/* ---- the gate ---- */
+/* ---- enabling paths ---- */
 
 static void a_path_is_published_when_its_key_is_confirmed(void **state)
 {
@@ -53,7 +53,7 @@ static void a_path_is_published_when_its_key_is_confirmed(void **state)
 	assert_false(reserve->stored_late);
 }
 
-/* Another node has reserved the unit: without a key no path may be used. */
+/* Another node has reserved the LUN, so no path may be used without a registration. */
 static void log_in_without_joining(void)
 {
 	const uint32_t peer = rig_peer(reserve, 0, rig_node_key(2));
@@ -79,7 +79,7 @@ static void a_new_map_has_all_paths_that_join(void **state)
 	assert_int_equal(answer.code, 0);
 	while (sd_event_run(reserve->rig->event, 0) > 0)
 		;
-	assert_int_equal(path_count(), 4); /* now, and not when it has waited for long enough */
+	assert_int_equal(path_count(), 4); /* immediately, without waiting for a timeout */
 	assert_int_equal(reserve->tables, 1);
 }
 
@@ -127,7 +127,7 @@ static void a_path_that_comes_back_waits_for_its_key(void **state)
 	assert_false(reserve->unconfirmed);
 }
 
-/* Its session went and came while it was out of service: the key it had then says nothing. */
+/* The session reconnected while the path was disabled, so its earlier registration may be gone. */
 static void a_reinstated_path_waits_for_its_key(void **state)
 {
 	struct rig *rig = reserve->rig;
@@ -215,7 +215,7 @@ static void a_fenced_node_stays_so_over_a_restart(void **state)
 	assert_string_equal(after.fenced_by, "node 2");
 }
 
-/* ---- maps that cannot be protected ---- */
+/* ---- maps that cannot use reservations ---- */
 
 static void count_refusal(void *owner, const struct manager_refusal_view *view)
 {
@@ -334,13 +334,13 @@ static void who_uses_no_reservations_any_more_can_leave(void **state)
 	rig_run(reserve->rig, has_no_key);
 	let_pass(100);
 	assert_int_equal(path_count(), 4);
-	assert_int_equal(reserve->tables, 0); /* I/O went on */
+	assert_int_equal(reserve->tables, 0); /* I/O was not interrupted */
 	assert_string_equal(told_of(NULL, "/0/state"), "off");
 	assert_string_equal(told_of(NULL, "/0/reason"), "use = no in [reservation]");
 	assert_int_equal(registrations(0, 1), 0);
 }
 
-/* ---- other ids ---- */
+/* ---- changing cluster and node ids ---- */
 
 static void another_key_counts_when_it_is_asked_for(void **state)
 {
@@ -362,7 +362,7 @@ static void another_key_counts_when_it_is_asked_for(void **state)
 	assert_int_equal(registrations(0, 7), 4);
 }
 
-static _Atomic uint16_t corosync_node; /* asked in a thread; 0: it does not answer */
+static _Atomic uint16_t corosync_node; /* read in a thread; 0: no response */
 
 static int ask_corosync(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault)
 {
@@ -413,7 +413,7 @@ static void corosync_tells_the_ids(void **state)
 	rig_run(reserve->rig, has_four_paths);
 	assert_int_equal(registrations(0, 3), 4);
 
-	restart_with_corosync(0); /* it starts later: what it said last counts */
+	restart_with_corosync(0); /* corosync is not up yet: the last known ids apply */
 	assert_int_equal(node_id(), 3);
 
 	restart_with_corosync(4);
@@ -425,11 +425,11 @@ static void corosync_tells_the_ids(void **state)
 	assert_int_equal(registrations(0, 4), 0);
 }
 
-/* ---- SCSI commands from above ---- */
+/* ---- SCSI pass-through ---- */
 
 struct heard {
 	bool done;
-	uint32_t answer; /* a status; or sense key, ASC and ASCQ */
+	uint32_t answer; /* SCSI status, or sense key, ASC and ASCQ */
 };
 
 static void hear(void *owner, const struct manager_scsi_answer *answer, const struct fault *fault)
@@ -498,7 +498,7 @@ static void a_scsi2_owner_has_all_its_paths(void **state)
 	rig_run(reserve->rig, has_four_paths);
 }
 
-/* Registered, it could write although the other node owns the unit. */
+/* While it is registered, this node could write although the other node owns the LUN. */
 static void who_loses_the_race_writes_nothing_meanwhile(void **state)
 {
 	struct heard heard;
@@ -524,7 +524,7 @@ static void who_loses_the_race_writes_nothing_meanwhile(void **state)
 	rig_run(reserve->rig, is_blocked);
 }
 
-/* ---- ends ---- */
+/* ---- logout, restart and detach ---- */
 
 static void a_path_may_go_while_its_command_is_out(void **state)
 {
@@ -571,7 +571,7 @@ static void a_doubt_is_kept(void **state)
 	store_image_free(&image);
 }
 
-/* Whoever gets the unit next could not write to it, and nobody would know why. */
+/* The next user of the LUN could not write to it and would not know why. */
 static void a_detach_tells_of_the_key_that_is_left(void **state)
 {
 	const struct manager_unit unit = { .target = RIG_TARGET, .lun = 0 };

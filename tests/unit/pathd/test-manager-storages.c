@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Several targets that show the same identity: one unit or two? */
+/* Tests of whether LUNs with the same WWID on different targets share a map. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +28,7 @@ static bool has_none_up(struct rig *rig)
 	return status_of(rig).sessions_up == 0;
 }
 
-/* ---- identities that storages count out by themselves ---- */
+/* ---- WWIDs that are not globally unique ---- */
 
 static void one_target_needs_no_worldwide_identity(void **state)
 {
@@ -52,7 +52,7 @@ static void a_unit_without_identity_stands_in_the_status(void **state)
 	assert_non_null(strstr(refusals_of(rig).hint, "an identity of its own"));
 }
 
-/* Whoever comes first after a restart, a name stays with its target. */
+/* Each map name stays with its target, whichever target logs in first after a restart. */
 static void two_storages_that_count_alike_have_two_maps(void **state)
 {
 	struct rig *rig = *state;
@@ -108,7 +108,7 @@ static void the_status_knows_a_map_by_its_new_name(void **state)
 	assert_string_equal(refusals_of(rig).object, "map data");
 }
 
-/* A name that was given before anybody wrote down whose it is. */
+/* The map was named before the database recorded which target a map belongs to. */
 static void a_map_of_before_keeps_its_name(void **state)
 {
 	struct rig *rig = *state;
@@ -154,7 +154,7 @@ static void a_worldwide_identity_joins_targets(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_TARGET_SHARES_LUNS), 0);
 }
 
-/* ---- who may show a unit ---- */
+/* ---- which targets may join a map ---- */
 
 static const struct secret secret = { "rather secret", 13 };
 static const struct manager_login_options with_chap = {
@@ -173,7 +173,7 @@ static void restart_with_one(struct rig *rig, unsigned int portal)
 	rig->portals[1 - portal].manner = RIG_ANSWERS;
 }
 
-/* Nor after a restart that it survives first. */
+/* A target without CHAP is also refused if it is the first to log in after a restart. */
 static void an_impostor_joins_no_targets_with_chap(void **state)
 {
 	struct rig *rig = *state;
@@ -200,12 +200,13 @@ static void an_impostor_joins_no_targets_with_chap(void **state)
 	rig_run(rig, NULL);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 2);
 	assert_int_equal(refusals_of(rig).count, 0);
-	configure(rig, ""); /* the administrator has said that it is none */
+	/* accepted earlier, so the target is no longer treated as an impostor */
+	configure(rig, "");
 	restart_with_one(rig, 1);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 1);
 }
 
-/* Which of them is the true one, nobody can tell; but the data is in one place. */
+/* pathd cannot know which target is the real one, but all data goes to only one of them. */
 static void an_impostor_that_was_first_is_not_joined(void **state)
 {
 	struct rig *rig = *state;
@@ -218,7 +219,10 @@ static void an_impostor_that_was_first_is_not_joined(void **state)
 	assert_null(rig_map(rig, NULL));
 }
 
-/* Controllers get CHAP one after the other, and lose it so; never are both kinds in one map. */
+/*
+ * CHAP is enabled, and later disabled, on one controller at a time. A target that drops CHAP is
+ * refused while another path of the map still has it.
+ */
 static void targets_get_and_lose_chap_together(void **state)
 {
 	const struct manager_login_options without = { 0 };
@@ -247,7 +251,7 @@ static void targets_get_and_lose_chap_together(void **state)
 	assert_int_equal(refusals_of(rig).count, 0);
 }
 
-/* A new controller that has CHAP before the old one has. */
+/* A new controller has CHAP before the old one does. */
 static void a_target_that_gets_chap_lets_others_in(void **state)
 {
 	const struct manager_login_options without = { 0 };
@@ -265,7 +269,7 @@ static void a_target_that_gets_chap_lets_others_in(void **state)
 	assert_int_equal(refusals_of(rig).count, 0);
 }
 
-/* It has not logged in so yet; but it will, or not at all. */
+/* The session has not used CHAP yet, but its next login must. */
 static void a_lost_target_that_is_to_have_chap_counts_so(void **state)
 {
 	const struct manager_login_options without = { 0 };
@@ -297,7 +301,9 @@ static int set_up_kernel(void **state)
 	return 0;
 }
 
-/* Whose secret was for one login only: the kernel keeps the session, and the next one is without. */
+/*
+ * The secret was for one login only. The kernel keeps the session, and the next login has no CHAP.
+ */
 static void a_session_that_is_taken_over_may_come_back_without_chap(void **state)
 {
 	const struct manager_login_options chap = { .has_auth = true,
@@ -328,7 +334,10 @@ static bool alpha_has_a_map(struct rig *rig)
 	return *search(rig, ALPHA).map != '\0';
 }
 
-/* The kernel has maps of both, and users of them: whoever is asked first, each keeps its own disk. */
+/*
+ * The kernel has maps of both arrays, possibly in use. Each map must keep its own disk, whichever
+ * target is probed first.
+ */
 static void maps_keep_their_storage_without_the_database(void **state)
 {
 	struct rig *rig = *state;
@@ -354,7 +363,7 @@ static void maps_keep_their_storage_without_the_database(void **state)
 	assert_int_equal(rig_map(rig, beta.map)->paths[0].session_id, 2);
 }
 
-/* The other storage does not answer any more: its map has no record. */
+/* The first array no longer responds, so its map gets no new record. */
 static void a_map_keeps_its_number_when_nobody_has_the_first(void **state)
 {
 	struct rig *rig = *state;
@@ -374,7 +383,7 @@ static void a_map_keeps_its_number_when_nobody_has_the_first(void **state)
 	}
 }
 
-/* Another node, which came to BETA first, has the WWID without a number for that one. */
+/* On another node that reached BETA first, the WWID without a suffix refers to BETA's LUN. */
 static void of_two_that_look_alike_only_a_number_means_one(void **state)
 {
 	struct rig *rig = *state;
@@ -398,7 +407,7 @@ static void of_two_that_look_alike_only_a_number_means_one(void **state)
 	assert_true(map_record_is_meant(rig->manager, beta, beta->stored.wwid));
 }
 
-/* A volume, and its snapshot of a day, whose identity goes on where the volume's ends. */
+/* The WWID of a snapshot may be the WWID of its volume followed by a date. */
 static void a_longer_identity_is_another_unit(void **state)
 {
 	struct rig *rig = *state;
@@ -428,7 +437,10 @@ static bool alpha_has_more_time(struct rig *rig)
 	return rig->sessions[1].path_timeout_ms == 6000;
 }
 
-/* The disk of one is slow: it gets more time, and the other one's sessions hear nothing. */
+/*
+ * One array's disk is slow and gets a longer path timeout. The other array's sessions are
+ * unchanged.
+ */
 static void silence_is_one_storage_s_own(void **state)
 {
 	struct rig *rig = *state;
@@ -445,7 +457,7 @@ static void silence_is_one_storage_s_own(void **state)
 	assert_int_equal(rig->sessions[2].retimes, 0);
 }
 
-/* Two storages, and the map of one is in use. */
+/* Log in to two arrays, mark the map of one as in use, and log out of all sessions. */
 static void log_out_of_all(struct rig *rig, struct rig_answer *answer)
 {
 	const struct manager_which all = { .all = true };
@@ -475,7 +487,7 @@ static void a_logout_of_all_leaves_out_who_is_needed(void **state)
 	assert_int_equal(search(rig, ALPHA).maps, 1);
 }
 
-/* It was opened in the last moment. */
+/* The map was opened at the last moment. */
 static void a_map_that_does_not_end_keeps_its_session_only(void **state)
 {
 	struct rig *rig = *state;
@@ -511,7 +523,10 @@ static int set_up_iscsid(void **state)
 	return 0;
 }
 
-/* Nobody gave us its secret: its sessions come back without, one by one, and stay in the map. */
+/*
+ * pathd does not have the secret. The sessions reconnect without CHAP one by one and stay in the
+ * map.
+ */
 static void what_iscsid_logged_in_to_with_chap_counts_so(void **state)
 {
 	const struct manager_login_options without = { 0 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Port groups that are switched: through which paths, and how long I/O waits for it. */
+/* Tests of explicit ALUA port group switches: which paths are used, and how long I/O is queued. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "manager-rig-storages.h"
 #include "pathd/dsm-unit.h"
 
-#define LAST 4 /* session, and its port group */
+#define LAST 4 /* session id and port group number */
 
 static bool knows_all_paths(struct rig *rig)
 {
@@ -40,7 +40,10 @@ static bool no_doubt_is_left(struct rig *rig)
 	return true;
 }
 
-/* The path of a group that is unavailable is out of service: a doubt has only the others asked. */
+/*
+ * The path of an unavailable port group is out of service, so a LUN change revalidates only the
+ * other paths.
+ */
 static int switch_after_a_doubt(void **state, bool replaced)
 {
 	struct rig *rig = log_in_with(state, DSM_ALUA_UNAVAILABLE);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Units one by one: which of a target's are wanted, attached and detached. */
+/* Tests of attaching and detaching individual LUNs of a target. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -68,7 +68,7 @@ static unsigned int disks(const struct rig *rig)
 	return luns;
 }
 
-/* As a scan of its host, or `delete` in sysfs: nobody asked pathd. */
+/* Add or remove a disk without involving pathd, as a SCSI host scan or `delete` in sysfs does. */
 static void change_disk(struct rig *rig, uint32_t session_id, unsigned int lun, bool there)
 {
 	if (there)
@@ -99,7 +99,7 @@ static void where_only_wanted_units_count_there_is_none_at_first(void **state)
 	rig_log_in(rig, &only_wanted);
 	rescan(rig);
 	assert_int_equal(count_maps(rig), 0);
-	assert_int_equal(disks(rig), 0); /* nor was one made to ask about the others */
+	assert_int_equal(disks(rig), 0); /* not even for REPORT LUNS */
 }
 
 static void a_disk_that_somebody_scans_for_is_wanted(void **state)
@@ -110,7 +110,7 @@ static void a_disk_that_somebody_scans_for_is_wanted(void **state)
 	change_disk(rig, 1, 2, true);
 	change_disk(rig, 2, 2, true);
 	rig_run(rig, has_one_map);
-	rescan(rig); /* now that the unit is wanted, each session has it */
+	rescan(rig); /* the LUN is attached now, so every session gets a path */
 	assert_int_equal(count_maps(rig), 1);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 4);
 	assert_int_equal(disks(rig), 1 << 2);
@@ -134,7 +134,7 @@ static void a_disk_that_somebody_deletes_stays_away(void **state)
 	rig_run(rig, has_one_map);
 }
 
-/* The kernel's word about it comes a moment later. */
+/* The uevent for the deletion arrives a moment later. */
 static void a_question_does_not_bring_a_deleted_disk_back(void **state)
 {
 	struct rig *rig = *state;
@@ -181,7 +181,7 @@ static void wanted_disks_stay_over_a_restart(void **state)
 	assert_int_equal(disks(rig), 1 << 1);
 }
 
-/* ---- scan = all: what `multipath -f` and `delete` in sysfs do ---- */
+/* ---- scan = all: `multipath -f` and `delete` in sysfs ---- */
 
 static size_t count_paths(struct rig *rig)
 {
@@ -219,7 +219,7 @@ static bool scans_have_passed(struct rig *rig)
 	return now_us(rig) >= scans_until_us;
 }
 
-/* Five times the scan-interval. */
+/* Wait for five times the scan-interval. */
 static void let_scans_pass(struct rig *rig)
 {
 	scans_until_us = now_us(rig) + 50000;
@@ -378,7 +378,7 @@ static void a_detached_unit_stays_away(void **state)
 	rescan(rig);
 	assert_int_equal(count_maps(rig), UNITS - 1);
 	assert_null(rig_map(rig, name));
-	assert_int_equal(attach(rig, &unit, 0, 60000).code, 0); /* its name is known still */
+	assert_int_equal(attach(rig, &unit, 0, 60000).code, 0); /* the map name is still known */
 	assert_int_equal(count_maps(rig), UNITS);
 	assert_non_null(rig_map(rig, name));
 }
@@ -416,7 +416,7 @@ static void another_unit_at_its_lun_is_a_new_one(void **state)
 
 	rig_log_in(rig, NULL);
 	assert_int_equal(detach(rig, &lun_1, 60000).code, 0);
-	rig_doubt(rig, 1); /* LUNs have changed, but not this one */
+	rig_doubt(rig, 1); /* a LUN change that does not affect this LUN */
 	rescan(rig);
 	rescan(rig);
 	assert_int_equal(count_maps(rig), UNITS - 1);
@@ -428,7 +428,7 @@ static void another_unit_at_its_lun_is_a_new_one(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_LUN_REASSIGNED), 1);
 }
 
-/* The kernel tells of it while the unit is probed: that probe does not count, and another follows. */
+/* The kernel reports the unit attention during the probe, which discards and restarts the probe. */
 static void raise_attention(struct rig *rig, unsigned int lun)
 {
 	rig->kernel.tells_attentions = true;
@@ -468,7 +468,7 @@ static void nor_one_that_is_attached(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_UNIT_REPLACED), 0);
 }
 
-/* Programs may have the storage take a volume away first, and detach then. */
+/* A program may unmap a volume on the array first and detach it afterwards. */
 static void a_lun_that_was_detached_empty_is_free_for_a_new_unit(void **state)
 {
 	struct rig *rig = *state;
@@ -482,7 +482,7 @@ static void a_lun_that_was_detached_empty_is_free_for_a_new_unit(void **state)
 	assert_int_equal(count_maps(rig), UNITS);
 }
 
-/* A target that was started anew may lack it for a while. */
+/* A restarted target may lack the LUN for a while. */
 static void but_not_for_the_unit_of_before(void **state)
 {
 	struct rig *rig = *state;
@@ -497,7 +497,7 @@ static void but_not_for_the_unit_of_before(void **state)
 	assert_int_equal(count_maps(rig), UNITS - 1);
 }
 
-/* The target has not said so, and nobody has met it yet. */
+/* The target has not reported the replacement, and no check has detected it yet. */
 static void who_attaches_gets_the_unit_that_is_there(void **state)
 {
 	struct rig *rig = *state;
@@ -519,7 +519,7 @@ static void only_the_unit_that_was_attached_is_wanted(void **state)
 
 	rig_log_in(rig, &only_wanted);
 	assert_int_equal(attach(rig, &lun_1, 0, 60000).code, 0);
-	assert_int_equal(attach(rig, &lun_1, 0, 60000).code, 0); /* again */
+	assert_int_equal(attach(rig, &lun_1, 0, 60000).code, 0);
 	rig->units[1].naa = 9;
 	rig_doubt(rig, 1);
 	rig_run(rig, has_no_map);
@@ -537,7 +537,7 @@ static unsigned int count_publications(const struct rig *rig)
 	return count;
 }
 
-/* Who opened its map in the last moment would lose what he writes. */
+/* A process that opened a short-lived map would lose its writes. */
 static void a_unit_that_is_just_found_gets_no_map_when_it_is_detached(void **state)
 {
 	struct rig *rig = *state;
@@ -558,7 +558,7 @@ static void a_unit_that_is_just_found_gets_no_map_when_it_is_detached(void **sta
 	assert_int_equal(count_publications(rig), publications);
 	rescan(rig);
 	assert_int_equal(count_maps(rig), UNITS - 1);
-	rig->units[1].naa = 9; /* another one, which nobody has detached */
+	rig->units[1].naa = 9; /* another logical unit, which was not detached */
 	rig_doubt(rig, 1);
 	rescan(rig);
 	rig_run(rig, has_all_maps);
@@ -613,10 +613,10 @@ static void a_mistyped_target_has_no_unit_to_detach(void **state)
 	assert_int_equal(manager_unit_detach(rig->manager, &mistyped, false, 100, &reply, NULL), -ENOTCONN);
 	assert_int_equal(manager_logout(rig->manager, &(struct manager_which){ .all = true }, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
-	assert_int_equal(detach(rig, &lun_1, 60000).code, 0); /* this one had units */
+	assert_int_equal(detach(rig, &lun_1, 60000).code, 0); /* this target did have LUNs */
 }
 
-/* The next login would bring it back. */
+/* The next login would recreate the map. */
 static void after_a_logout_a_map_is_not_called_detached(void **state)
 {
 	struct rig *rig = *state;
@@ -664,7 +664,7 @@ static void a_unit_that_does_not_answer_is_not_called_absent(void **state)
 	struct rig *rig = *state;
 
 	rig_log_in(rig, &only_wanted);
-	rig->units[1].present = false; /* so it has no disk */
+	rig->units[1].present = false; /* so that it has no disk */
 	for (size_t i = 0; i < RIG_SESSIONS; i++)
 		rig->sessions[i].deaf = true;
 	assert_int_equal(attach(rig, &lun_1, 4, 1000).code, -ETIMEDOUT);
@@ -730,7 +730,7 @@ static int on_user_gone(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-/* On a busy host udev has a map open for more than the 5 s that a detach waits at least. */
+/* On a busy host, udev keeps a map open for longer than the minimum of 5 s that a detach waits. */
 static void who_gives_more_time_has_users_waited_for_longer(void **state)
 {
 	struct rig *rig = *state;
@@ -761,7 +761,7 @@ static void a_unit_without_a_path_is_detached_in_time(void **state)
 	assert_int_equal(count_maps(rig), UNITS - 1);
 }
 
-/* ---- right after a start ---- */
+/* ---- right after a daemon start ---- */
 
 static void a_map_of_before_is_asked_whether_it_can_end(void **state)
 {
@@ -784,7 +784,7 @@ static void a_map_of_before_is_asked_whether_it_can_end(void **state)
 	assert_int_equal(disks(rig) & 1 << 1, 0);
 }
 
-/* As a daemon leaves them that dies before the last step of a detach. */
+/* A daemon that crashes before the last step of a detach leaves such a disk behind. */
 static void a_disk_without_a_path_ends_too(void **state)
 {
 	struct rig *rig = *state;
@@ -808,11 +808,11 @@ static void the_next_daemon_ends_such_disks_by_itself(void **state)
 	rescan(rig);
 	assert_int_equal(count_maps(rig), 0);
 	assert_int_equal(disks(rig), 0);
-	change_disk(rig, 1, 1, true); /* from now on a scan is somebody's wish again */
+	change_disk(rig, 1, 1, true); /* from now on, a manual scan attaches the LUN again */
 	rig_run(rig, has_one_map);
 }
 
-/* As the early daemon of a boot makes it, which does not know what was detached. */
+/* The early-boot instance can create such a map, because it does not know what was detached. */
 static void but_not_those_of_a_map(void **state)
 {
 	struct rig *rig = *state;
@@ -824,7 +824,7 @@ static void but_not_those_of_a_map(void **state)
 	assert_int_equal(rig->kernel.unit_forgets, 0);
 }
 
-/* The daemon before may have died between the end of its map and the flush. */
+/* The previous daemon may have crashed between removing the map and flushing the cache. */
 static void a_detach_waits_until_its_target_has_told_of_its_units(void **state)
 {
 	struct rig *rig = *state;
@@ -855,7 +855,8 @@ static void a_unit_that_was_not_met_since_the_start_is_not_called_flushed(void *
 	for (unsigned int i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].manner = RIG_REFUSES;
 	rig_restart(rig);
-	assert_int_equal(detach(rig, &by_name, 100).code, -ETIMEDOUT); /* nobody knows its LUN */
+	/* its LUN number is unknown */
+	assert_int_equal(detach(rig, &by_name, 100).code, -ETIMEDOUT);
 	answer = detach(rig, &lun_1, 100);
 	assert_int_equal(answer.code, 0);
 	assert_non_null(strstr(answer.last_detail, "no path leads to it"));
@@ -872,7 +873,7 @@ static void nor_is_one_that_has_hung_since(void **state)
 	assert_non_null(strstr(detach(rig, &lun_1, 100).last_detail, "not flushed"));
 }
 
-/* ---- several at once ---- */
+/* ---- concurrent commands ---- */
 
 static void begin_attach(struct rig *rig, uint32_t paths, uint32_t within_ms, struct rig_answer *answer)
 {
@@ -894,7 +895,10 @@ static void hear(struct rig *rig, struct rig_answer *answer)
 		rig_wait(rig, answer);
 }
 
-/* Each word is what is asked for at once, of a unit that is attached, and of one that is not. */
+/*
+ * Each string is a sequence of concurrent commands (a: attach, d: detach). It runs once on a
+ * detached LUN and once on an attached one.
+ */
 static void the_last_word_about_a_unit_counts(void **state)
 {
 	static const char *const orders[] = { "dd", "da", "ad", "dad", "ada", "dda", "aad" };
@@ -988,7 +992,7 @@ static void a_forgotten_unit_comes_back(void **state)
 	rig_run(rig, has_all_maps);
 }
 
-/* ---- the unit's cache, and the deadline ---- */
+/* ---- cache flush and timeouts ---- */
 
 #define ALL_SESSIONS 0x1e
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the manager's objects tell of themselves, and that org.pathd.varlink says the same. */
+/*
+ * Tests of the manager's JSON descriptions of its objects, and that they match org.pathd.varlink.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -68,7 +70,7 @@ static struct json_object *describe_volume(struct manager *manager)
 
 static const struct {
 	const char *method;
-	size_t field; /* of its answer, which is the list */
+	size_t field; /* index of the list among the method's output parameters */
 	struct json_object *(*describe)(struct manager *manager);
 } lists[] = {
 	{ "ListPortals", 0, manager_describe_portals },
@@ -88,7 +90,7 @@ static const struct {
 	{ "GetStatus", 9, manager_describe_login_failures },
 };
 
-/* Notes in @seen which lists have objects. */
+/* Validate all lists, and record in @seen which of them are not empty. */
 static void check_lists(struct rig *rig, bool seen[ARRAY_SIZE(lists)])
 {
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
@@ -163,7 +165,7 @@ static bool checks_were_timed(struct rig *rig)
 	return count >= 3;
 }
 
-/* The plane of this rig counts no I/O. */
+/* The rig's data plane has no I/O statistics. */
 static void checks_are_timed_and_no_latency_is_made_up(void **state)
 {
 	struct rig *rig = *state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * By which ways a target is reached: interfaces that sessions are bound to, and portals that are not for
- * this host. The rig's portals are on the loopback interface.
+ * Tests of the routes to a target: sessions bound to interfaces, and portals that this host cannot
+ * reach. The rig's portals are on the loopback interface.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -16,7 +16,7 @@
 #include "pathd/state/store.h"
 
 #define MISSING "gone0"
-#define NOWHERE "224.0.0.1:3260" /* Linux connects to no group of hosts: the network is unreachable */
+#define NOWHERE "224.0.0.1:3260" /* TCP connects to a multicast address fail with ENETUNREACH */
 
 static const char *const loopback[] = { "lo" };
 static const char *const both[] = { "lo", MISSING };
@@ -40,7 +40,7 @@ static struct rig_answer log_in(struct rig *rig, const struct manager_login_opti
 
 static const struct manager_login_options persistent = { .persistent = true };
 
-/* @other: beside the rig's first portal; NULL: none */
+/* Add the target with the rig's first portal and, unless it is NULL, the portal @other. */
 static void add_portals(struct rig *rig, const char *other)
 {
 	struct rig_answer answer;
@@ -56,13 +56,13 @@ static void add_portals(struct rig *rig, const char *other)
 	assert_int_equal(answer.code, 0);
 }
 
-/** The sessions that are bound to an interface, or to none. */
+/** Summary of the sessions that are bound to interface ->from ("": the unbound ones). */
 struct bound_count {
 	struct rig *rig;
 	const char *from;
 	size_t sessions;
 	size_t up;
-	char isid[16]; /* of the last one */
+	char isid[16]; /* of the last session */
 	char error[FAULT_TEXT_MAX];
 };
 
@@ -125,7 +125,7 @@ static void each_interface_has_a_session(void **state)
 	assert_int_equal(missing.up, 0);
 	assert_string_not_equal(before.isid, missing.isid);
 
-	/* No other interface is taken, and nobody gets another's ISID. */
+	/* After a restart, each session keeps its interface and its ISID. */
 	rig_restart(rig);
 	rig_run(rig, has_one_up);
 	rig_run(rig, tells_what_is_missing);
@@ -181,7 +181,7 @@ static void a_login_that_says_nothing_takes_what_is_stored(void **state)
 	assert_int_equal(bound_to(rig, "").sessions, 0);
 }
 
-/* It leaves by that interface already, and is not dropped for it. */
+/* The session already uses that interface, so it is not disconnected. */
 static void a_session_that_was_not_bound_is_from_now_on(void **state)
 {
 	struct rig *rig = *state;
@@ -201,7 +201,7 @@ static void a_session_that_was_not_bound_is_from_now_on(void **state)
 	assert_string_equal(bound_to(rig, "lo").isid, before.isid);
 }
 
-/* Else both would leave by one, for good. */
+/* Otherwise both sessions would permanently use the same interface. */
 static void a_lost_session_stays_beside_one_that_is_bound(void **state)
 {
 	static const char *const missing[] = { MISSING };
@@ -247,7 +247,7 @@ static void an_interface_that_is_named_twice_has_one_session(void **state)
 	assert_int_equal(status_of(rig).persistents, 1);
 }
 
-/* No link has it: the routes decide. */
+/* No interface is on the portal's subnet, so the routing table decides. */
 static void all_is_one_where_no_link_has_the_portal(void **state)
 {
 	static const char *const all[] = { "all" };
@@ -274,7 +274,7 @@ static void nonsense_is_refused(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 
-/* ---- portals that are not for this host ---- */
+/* ---- unreachable portals ---- */
 
 static void a_link_local_portal_is_left_out(void **state)
 {
@@ -314,15 +314,15 @@ static void a_portal_where_nobody_was_is_not_missed(void **state)
 	answer = log_in(rig, &persistent);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(answer.parts, 2);
-	assert_int_equal(status_of(rig).sessions, 2); /* it is tried on */
+	assert_int_equal(status_of(rig).sessions, 2); /* it keeps retrying */
 	assert_int_equal(missed_sessions(rig), 0);
 	rig_run(rig, NULL);
-	assert_int_equal(status_of(rig).maps_ok, 1); /* nor is a path through it */
+	assert_int_equal(status_of(rig).maps_ok, 1); /* no path is reported as missing */
 	rig_restart(rig);
 	rig_run(rig, has_one_up);
 	assert_int_equal(status_of(rig).sessions, 2);
 	assert_int_equal(missed_sessions(rig), 0);
-	/* The other one was there, and is. */
+	/* The first portal was reachable before, so its failure is reported. */
 	rig->portals[0].manner = RIG_REFUSES;
 	rig_restart(rig);
 	rig_run(rig, NULL);
@@ -338,7 +338,8 @@ static void a_portal_that_was_named_is_missed(void **state)
 
 	add_portals(rig, NOWHERE);
 	log_in(rig, NULL);
-	assert_int_equal(status_of(rig).sessions, 1); /* given up: nothing is stored */
+	/* not retried, because it is not persistent */
+	assert_int_equal(status_of(rig).sessions, 1);
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, named, 1, &persistent, &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
@@ -356,7 +357,7 @@ static void somebody_must_be_there(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 
-/* What the target calls its interface means nothing here. */
+/* The target's own name for its interface (the IPv6 zone) has no meaning on this host. */
 static void a_link_local_portal_is_where_its_target_was_asked(void **state)
 {
 	static const struct {

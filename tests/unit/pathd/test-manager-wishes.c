@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What files say that there should be, and what becomes of it when they say it no more. */
+/*
+ * Tests of portals, logins and maps that are declared in configuration files, and of what happens
+ * when a declaration is removed.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +18,7 @@
 #include "pathd/state/secrets.h"
 #include "pathd/state/wish.h"
 
-/* The files are read again. */
+/* Load @text as the new configuration. */
 static void say(struct rig *rig, const char *text)
 {
 	struct config *before = rig->config;
@@ -50,7 +53,7 @@ static struct rig_answer reload(struct rig *rig, const char *text)
 	return answer;
 }
 
-/* A portal, and its target with these options. */
+/* Return a configuration with one portal and a login to its target with @options. */
 static const char *storage(const struct rig *rig, const char *options)
 {
 	static char text[512];
@@ -80,7 +83,7 @@ static void files_say_what_there_is(void **state)
 	assert_int_equal(status_of(rig).portals, 0);
 }
 
-/* No discovery has told how the target spells its name: it compares bytes. */
+/* The target compares names byte by byte, and no discovery has reported its spelling. */
 static void a_target_hears_its_name_as_the_file_spells_it(void **state)
 {
 	struct rig *rig = *state;
@@ -93,7 +96,9 @@ static void a_target_hears_its_name_as_the_file_spells_it(void **state)
 	assert_int_equal(status_of(rig).sessions_up, 1);
 }
 
-/* Its folder may not be mounted yet, or somebody is writing it. */
+/*
+ * The file's directory may not be mounted yet, or the file may be in the middle of being written.
+ */
 static void a_file_that_vanished_takes_no_path_of_a_map_in_use(void **state)
 {
 	struct rig *rig = *state;
@@ -115,7 +120,7 @@ static bool has_none_up(struct rig *rig)
 	return status_of(rig).sessions_up == 0;
 }
 
-/* While the storage is away its users wait for it. */
+/* While the array is unavailable, the map's users are waiting for it. */
 static void nor_of_one_whose_storage_is_away(void **state)
 {
 	struct rig *rig = *state;
@@ -142,7 +147,7 @@ static int set_up_kernel(void **state)
 	return 0;
 }
 
-/* Who has them open is known only when it is asked. */
+/* With the kernel data plane, the users of a map are known only after an explicit check. */
 static void nor_in_the_kernel(void **state)
 {
 	struct rig *rig = *state;
@@ -157,7 +162,7 @@ static void nor_in_the_kernel(void **state)
 	assert_null(rig_map(rig, NULL));
 }
 
-/* Its storage is away since before the start. */
+/* The array has been unavailable since before the daemon started. */
 static void nor_where_a_map_is_not_back_yet(void **state)
 {
 	struct rig *rig = *state;
@@ -189,7 +194,7 @@ static void what_a_file_drops_is_as_usual_again(void **state)
 	assert_int_equal(reload(rig, storage(rig, "queue-depth = 7\n")).parts, 0);
 }
 
-/* Its rows are written anew. */
+/* The rename rewrites the login records. */
 static void a_renamed_node_keeps_the_files_of_its_logins(void **state)
 {
 	struct rig *rig = *state;
@@ -213,7 +218,7 @@ static bool is_taken_over(struct rig *rig)
 	return rig_map(rig, NULL)->id != 0;
 }
 
-/* The daemon of before left it in the kernel, and somebody may have it open. */
+/* The previous daemon left the map in the kernel, and a process may have it open. */
 static void a_map_that_is_not_to_be_used_is_looked_after_until_it_ends(void **state)
 {
 	struct rig *rig = *state;
@@ -226,7 +231,7 @@ static void a_map_that_is_not_to_be_used_is_looked_after_until_it_ends(void **st
 	rig->kernel.map_in_use = true;
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
-	assert_int_equal(reload(rig, text).code, -EBUSY); /* it is not taken over yet */
+	assert_int_equal(reload(rig, text).code, -EBUSY); /* the map is not adopted yet */
 	rig_run(rig, is_taken_over);
 	answer = reload(rig, text);
 	assert_int_equal(answer.code, -EBUSY);
@@ -262,13 +267,14 @@ static void a_file_binds_logins_to_interfaces(void **state)
 	assert_int_equal(bound_sessions(rig), 4);
 	assert_int_equal(status_of(rig).sessions, 4);
 	assert_int_equal(reload(rig, storage(rig, "from = lo\n")).parts, 0);
-	assert_int_equal(reload(rig, storage(rig, "from = 127.0.0.1\n")).parts, 0); /* which lo has */
+	/* the address of lo */
+	assert_int_equal(reload(rig, storage(rig, "from = 127.0.0.1\n")).parts, 0);
 	assert_int_equal(reload(rig, storage(rig, "")).parts, 0);
 	reload(rig, storage(rig, "from = nosuch0\n"));
 	assert_int_equal(bound_sessions(rig), 0);
 }
 
-/* Neither name is free before the other map has given its own up. */
+/* Each name becomes free only when the other map releases it. */
 static void maps_swap_their_names(void **state)
 {
 	struct rig *rig = *state;
@@ -293,7 +299,7 @@ static void a_target_that_nobody_knows_is_told(void **state)
 	char text[700];
 
 	snprintf(text, sizeof(text), "%s[login iqn.2026-01.org.example:rog]\n", storage(rig, ""));
-	for (size_t i = 0; i < 2; i++) { /* whether its portal is new or not */
+	for (size_t i = 0; i < 2; i++) { /* first with a new portal, then with a known one */
 		answer = reload(rig, text);
 		assert_int_equal(answer.failed_parts, 1);
 		assert_string_equal(answer.text, "no portal has told of it, storage.conf:3");
@@ -312,7 +318,7 @@ static bool waits_a_while(struct rig *rig)
 	return since_us != 0 && now_us(rig) > since_us + 50000;
 }
 
-/* It would fail at once where the storage is away for longer than I/O usually waits. */
+/* Otherwise I/O would fail immediately if the outage is already longer than the new timeout. */
 static void a_shorter_wait_begins_when_the_files_are_read(void **state)
 {
 	struct rig *rig = *state;
@@ -417,7 +423,7 @@ static void write_secret(const struct rig *rig, const char *name, const char *te
 	fclose(file);
 }
 
-/* The rig's target proves nothing. */
+/* The rig's target never authenticates itself. */
 static void a_secret_for_all_targets_changes_no_login_that_is_there(void **state)
 {
 	struct rig *rig = *state;
@@ -435,7 +441,8 @@ static void a_secret_for_all_targets_changes_no_login_that_is_there(void **state
 	rig_run(rig, has_four_up);
 	assert_int_equal(reload(rig, "").code, 0);
 	assert_true(reload(rig, storage(rig, options)).code < 0);
-	assert_int_equal(reload(rig, storage(rig, options)).parts, 0); /* they are tried for ever */
+	/* the logins retry indefinitely */
+	assert_int_equal(reload(rig, storage(rig, options)).parts, 0);
 }
 
 int main(void)

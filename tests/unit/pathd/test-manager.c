@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The manager: discovery, login, logout, events, against the rig's target and plane. */
+/* Tests of discovery, login, logout and events in the manager, using the rig's target and plane. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -56,14 +56,15 @@ static void a_portal_is_added_again_without_an_error(void **state)
 				 0);
 		rig_wait(rig, &answer);
 		assert_int_equal(answer.code, 0);
-		assert_int_equal(answer.parts, i == 0 ? 1 : 2); /* and the target that it has */
+		/* the existing portal, plus its target */
+		assert_int_equal(answer.parts, i == 0 ? 1 : 2);
 		assert_string_equal(answer.last_object, RIG_TARGET);
 		assert_int_equal(status_of(rig).portals, 1);
 	}
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
-	assert_true(rig->portals[0].asked_for_digest); /* as was said last */
+	assert_true(rig->portals[0].asked_for_digest); /* the most recent options apply */
 }
 
 static void add_target(struct rig *rig, const char *portal)
@@ -101,7 +102,7 @@ static int remove_one(struct rig *rig, size_t what, const char *name, struct rig
 	}
 }
 
-/* To remove it again changes nothing; but who names what never was there is told what there is. */
+/* A repeated removal changes nothing. For a name that never existed, the error lists valid ones. */
 static void what_is_gone_is_removed_without_an_error(void **state)
 {
 	static const char *const wrong[] = { "192.0.2.7", "192.0.2.7", "iqn.2026-01.org.example:no",
@@ -130,7 +131,7 @@ static void what_is_gone_is_removed_without_an_error(void **state)
 	}
 }
 
-/* Whoever pulls a cable next would find out what was meant. */
+/* Otherwise the administrator would only notice the typo after pulling a cable. */
 static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 {
 	const struct manager_which which = { .target = "iqn.2026-01.org.example:rog" };
@@ -159,7 +160,7 @@ static void a_failed_portal_stays(void **state)
 	rig_wait(rig, &answer);
 	assert_true(answer.code < 0);
 	assert_non_null(strstr(answer.text, text));
-	/* Whoever mistyped an address must hear that it is on record. */
+	/* A user who mistyped the address must learn that the portal was stored anyway. */
 	assert_int_equal(answer.cause, CAUSE_DISCOVERY_FAILED);
 	assert_int_equal(status_of(rig).portals, 1);
 }
@@ -184,19 +185,22 @@ static void discover_late(struct rig *rig, enum rig_manner manner)
 	rig_run(rig, target_is_known);
 }
 
-/* After a power cut hosts are there before their storage, */
+/* After a power failure, hosts come up before their storage. */
 static void a_portal_that_comes_later_is_asked_again(void **state)
 {
 	discover_late(*state, RIG_REFUSES);
 }
 
-/* and it may not know yet whom it lets in. */
+/* A target that is still starting may not have loaded its access list yet. */
 static void a_portal_that_refused_is_asked_again(void **state)
 {
 	discover_late(*state, RIG_DENIES);
 }
 
-/* A target with several portals ends a discovery when another comes with its name and ISID. */
+/*
+ * A target with several portals closes a discovery session when another one logs in with the same
+ * initiator name and ISID.
+ */
 static void portals_that_are_asked_together_are_told_apart(void **state)
 {
 	struct rig *rig = *state;
@@ -236,7 +240,7 @@ static void who_only_asks_leaves_nothing(void **state)
 	assert_true(answer.code < 0);
 	assert_int_equal(answer.parts, 0);
 	assert_int_equal(status_of(rig).portals, 0);
-	/* The manager may end before the answer. */
+	/* The manager may be closed before the discovery completes. */
 	assert_int_equal(manager_discover(rig->manager, portal, NULL, NULL, NULL), 0);
 }
 
@@ -262,7 +266,7 @@ static void who_knows_a_target_logs_in_without_a_list(void **state)
 	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(status_of(rig).targets, 0);
-	/* All portals are those that are known. */
+	/* Without a portal argument, only portals that are already known can be used. */
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &unlisted, &reply, NULL),
 			 -ENOENT);
 }
@@ -321,7 +325,7 @@ static void count_of_map(void *owner, const struct manager_event *event)
 	*(size_t *)owner += strcmp(event->noun, "path") == 0 && event->map && strcmp(event->map, "mpath0") == 0;
 }
 
-/* So that one question to the journal finds all that happened to a map. */
+/* One journal query must be able to find all events of a map. */
 static void events_of_paths_name_their_map(void **state)
 {
 	struct rig *rig = *state;
@@ -333,7 +337,7 @@ static void events_of_paths_name_their_map(void **state)
 	rig_run(rig, has_four_up);
 	assert_int_equal(manager_subscribe(rig->manager, 0, count_of_map, &count, &subscription, NULL), 0);
 	manager_unsubscribe(subscription);
-	assert_true(count >= 2); /* lost, and there again */
+	assert_true(count >= 2); /* path lost, path restored */
 }
 
 static void a_map_counts_a_path_that_comes_later(void **state)
@@ -369,7 +373,7 @@ static void login_to_one_portal(void **state)
 		manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
-	assert_int_equal(answer.parts, 1); /* it is logged in: done, no second session */
+	assert_int_equal(answer.parts, 1); /* already logged in: success, no second session */
 	assert_int_equal(answer.unneeded, 1);
 	assert_int_equal(status_of(rig).sessions, 3);
 	portal = rig_portal_name(rig, 3, text);
@@ -381,7 +385,7 @@ static void login_to_one_portal(void **state)
 		-ENOENT);
 }
 
-/* Until there are @count through each portal. */
+/* Log in until each portal has @count sessions. */
 static void add_sessions(struct rig *rig, uint32_t count)
 {
 	const struct manager_login_options options = { .sessions = count };
@@ -404,7 +408,7 @@ static bool has_three_sessions(struct rig *rig)
 	return status_of(rig).sessions_up == 3;
 }
 
-/* They stand in notes and scripts. */
+/* Administrators use session ids in notes and scripts. */
 static void sessions_have_their_numbers_again_after_a_restart(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
@@ -485,7 +489,7 @@ static void several_sessions_to_one_portal(void **state)
 
 	rig_log_in(rig, NULL);
 	add_sessions(rig, 2);
-	for (uint32_t a = 1; a <= 8; a++) /* each its own nexus: no two ISIDs alike */
+	for (uint32_t a = 1; a <= 8; a++) /* each session needs a unique ISID */
 		for (uint32_t b = a + 1; b <= 8; b++)
 			assert_memory_not_equal(rig->sessions[a].isid, rig->sessions[b].isid, 6);
 }
@@ -506,7 +510,7 @@ static void the_plane_hears_that_many_log_in(void **state)
 	rig_log_in(rig, NULL);
 	assert_int_equal(crowded_sessions(rig), 0);
 	add_sessions(rig, 4);
-	assert_in_range(crowded_sessions(rig), 1, 15); /* not the last, beside whom nobody is */
+	assert_in_range(crowded_sessions(rig), 1, 15); /* the last login has no concurrent logins */
 }
 
 #define TARGET_PORTALS 64
@@ -525,7 +529,7 @@ static size_t count_portals(struct rig *rig)
 	return count;
 }
 
-/* It has as many portals as it was added with. */
+/* The target has exactly the portals of the most recent add command. */
 static void a_target_that_was_added_by_hand_keeps_its_portals(void **state)
 {
 	struct rig *rig = *state;
@@ -612,7 +616,7 @@ static void a_temporary_redirect_counts_for_one_login(void **state)
 	assert_string_equal(rig_session_told(rig, 1, "portal"), rig_portal_name(rig, 0, text));
 	rig->portals[0].manner = RIG_ANSWERS;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, is_at_the_first_portal); /* the next login begins at the old place */
+	rig_run(rig, is_at_the_first_portal); /* the next login starts at the original portal */
 }
 
 static bool moved_portal_had_two(struct rig *rig)
@@ -633,10 +637,13 @@ static void a_permanent_redirect_is_kept_while_it_works(void **state)
 	rig_run(rig, moved_portal_had_two);
 	rig->portals[1].manner = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, is_at_the_first_portal); /* the new place is dead: ask at the old one */
+	rig_run(rig, is_at_the_first_portal); /* the new address fails: retry the original */
 }
 
-/* Another portal group is another nexus: what the lost one had was not given up by this login. */
+/*
+ * Another portal group is another I_T nexus, so this login does not terminate the commands of the
+ * lost session.
+ */
 static void a_redirect_into_another_group_proves_nothing(void **state)
 {
 	struct rig *rig = *state;
@@ -678,7 +685,7 @@ static void a_persistent_login_is_stored_though_it_fails(void **state)
 	rig_wait(rig, &answer);
 	assert_true(answer.code < 0);
 	assert_int_equal(status_of(rig).persistents, 1);
-	assert_int_equal(status_of(rig).sessions, 1); /* tried again */
+	assert_int_equal(status_of(rig).sessions, 1); /* the session keeps retrying */
 	rig->portals[1].manner = RIG_ANSWERS;
 	rig_restart(rig);
 	assert_int_equal(status_of(rig).persistents, 1);
@@ -695,7 +702,7 @@ static void log_in_again(struct rig *rig, const struct manager_login_options *op
 	assert_int_equal(answer.code, 0);
 }
 
-/* A login without CHAP, which this portal does not answer well. */
+/* Start a login without CHAP to a portal that rejects or ignores it. */
 static void begin_without_chap(struct rig *rig, enum rig_manner manner, struct rig_answer *answer)
 {
 	const struct manager_login_options without = { .persistent = true };
@@ -729,7 +736,7 @@ static void a_login_that_fails_takes_another_secret(void **state)
 	assert_true(answer.code < 0);
 	log_in_with_chap(rig);
 	assert_int_equal(rig_count_chap(rig), 1);
-	rig_restart(rig); /* what is written down has it, too */
+	rig_restart(rig); /* the stored login has the secret, too */
 	assert_int_equal(rig_count_chap(rig), 1);
 }
 
@@ -738,7 +745,7 @@ static bool portal_one_is_asked(struct rig *rig)
 	return !list_empty(&rig->portals[1].connections);
 }
 
-/* It was sent without CHAP, and must not let the target in where only such with CHAP may be. */
+/* The first login was sent without CHAP. It must not succeed now that CHAP is required. */
 static void a_login_on_its_way_begins_anew_with_another_secret(void **state)
 {
 	struct rig *rig = *state;
@@ -781,7 +788,7 @@ static void sessions_that_are_there_become_persistent(void **state)
 
 	rig->portals_listed = 3;
 	rig_log_in(rig, NULL);
-	for (unsigned int round = 0; round < 2; round++) { /* again: nothing new */
+	for (unsigned int round = 0; round < 2; round++) { /* the second round changes nothing */
 		reply = rig_reply(&answer);
 		assert_int_equal(
 			manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
@@ -799,7 +806,7 @@ static void sessions_that_are_there_become_persistent(void **state)
 		manager_persistent_remove(rig->manager, RIG_TARGET, NULL, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(status_of(rig).persistents, 0);
-	assert_int_equal(status_of(rig).sessions, 3); /* sessions stay */
+	assert_int_equal(status_of(rig).sessions, 3); /* the sessions remain */
 }
 
 static void a_login_is_stored_once(void **state)
@@ -826,7 +833,7 @@ static void a_login_is_stored_once(void **state)
 	rig_run(rig, has_four_up);
 }
 
-/* Whether the first of them waits for the disk or for the target. */
+/* This holds whether the first login is waiting for the database or for the target. */
 static void logins_at_once_make_one_session(void **state)
 {
 	struct rig *rig = *state;
@@ -857,7 +864,7 @@ static void logins_at_once_make_one_session(void **state)
 	assert_int_equal(status_of(rig).persistents, 1);
 }
 
-/* Two sessions with one ISID would end each other for ever. */
+/* Two sessions with the same ISID would replace each other indefinitely. */
 static void a_login_that_was_stored_twice_is_made_once(void **state)
 {
 	struct rig *rig = *state;
@@ -945,7 +952,8 @@ static void logout_of_the_last_path_needs_force(void **state)
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_logout(rig->manager, &three, true, &reply, &fault), 0);
 	rig_wait(rig, &answer);
-	assert_int_equal(rig_map(rig, NULL)->path_count, 0); /* its users may wait */
+	/* the map remains while it has clients */
+	assert_int_equal(rig_map(rig, NULL)->path_count, 0);
 	rig->events->map_clients(rig->manager, rig_map(rig, NULL)->id, 0);
 	for (size_t i = 0; i < 100 && rig_map(rig, NULL); i++)
 		rig_run(rig, NULL);
@@ -988,7 +996,8 @@ static void events_come_in_order(void **state)
 	rig_log_in(rig, NULL);
 	assert_int_equal(
 		manager_subscribe(rig->manager, 0, count_event, &last, &subscription, NULL), 0);
-	assert_int_equal(last, status_of(rig).last_event); /* the kept ones at once */
+	/* stored events are delivered immediately */
+	assert_int_equal(last, status_of(rig).last_event);
 	assert_true(last > 0);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_four_up);

@@ -9,13 +9,13 @@
 #include "base/array.h"
 #include "pathd/maps/map-silence.h"
 
-/** What happens to a map, ms after what was before. */
+/** One event for the adaptive path timeout of a map, @after_ms after the previous event. */
 struct step {
 	uint32_t after_ms;
-	uint32_t lost;  /* the session that falls silent; 0: a check */
+	uint32_t lost;  /* the session that times out; 0: periodic check */
 	bool alone;
-	bool proven;    /* its writes are sent again at once */
-	uint32_t now_ms; /* for so long the next one may be silent; of 1000, at most 30000 */
+	bool proven;    /* the write drain succeeds and the writes are resent immediately */
+	uint32_t now_ms; /* expected timeout afterwards; base 1000, maximum 30000 */
 };
 
 struct story {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Maps and their threads with a device-mapper that has one map: what is loaded, and what the map is
- * like afterwards. In place of control.c, device.c, holder.c, read.c and watch.c.
+ * Tests dm maps and their worker threads against a fake device-mapper that holds one map. The tests
+ * check which tables are loaded and the resulting path states. This file replaces control.c,
+ * device.c, holder.c, read.c and watch.c.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,24 +29,24 @@
 #include "kernel/dm/map.h"
 #include "kernel/dm/read.h"
 
-#define QUIET_MS 300 /* nothing more is to be expected after that */
+#define QUIET_MS 300 /* all activity has finished after this time */
 
-/* ---- the kernel: devices are 8:1, 8:2, …, written a, b, … ---- */
+/* ---- fake kernel: the devices 8:1, 8:2, ... are written as a, b, ... ---- */
 
 static struct {
 	pthread_mutex_t lock;
 	struct dm_table *table; /* NULL: no map */
 	char name[DM_NAME_MAX];
 	char uuid[DM_UUID_MAX];
-	char log[512]; /* tables it was given */
-	uint64_t disks[8];   /* by minor number: the sequence number of the disk */
-	unsigned int replaced; /* another disk as soon as a table is loaded; 0: none */
-	unsigned int breaks;   /* and this one fails at once */
-	unsigned int used;     /* somebody has this one as it is; 0: none */
-	unsigned int hidden;   /* the same, and it cannot be seen who */
-	unsigned int mapped;   /* the same, and it is a map of before; 0: none */
-	atomic_bool busy;      /* a load waits, or a removal */
-	atomic_bool hesitates; /* likewise the end of queueing */
+	char log[512]; /* the tables loaded so far */
+	uint64_t disks[8];   /* disk sequence numbers, by minor number */
+	unsigned int replaced; /* minor whose disk is replaced during the next load, or 0 */
+	unsigned int breaks;   /* minor that fails right after the next load, or 0 */
+	unsigned int used;     /* minor that is used directly, bypassing the map, or 0 */
+	unsigned int hidden;   /* minor with an unidentifiable exclusive user, or 0 */
+	unsigned int mapped;   /* minor that another program's map holds, or 0 */
+	atomic_bool busy;      /* loads and removals block while this is set */
+	atomic_bool hesitates; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 static struct dm_table *copy_table(const struct dm_table *table)
@@ -55,7 +56,7 @@ static struct dm_table *copy_table(const struct dm_table *table)
 	return memcpy(malloc(bytes), table, bytes);
 }
 
-/* A table comes into use: all its paths are started. */
+/* Activates a table. As in the kernel, all of its paths start as active. */
 static void take_table(const char *how, const struct dm_table *table)
 {
 	size_t length = strlen(kernel.log);
@@ -73,7 +74,7 @@ static void take_table(const char *how, const struct dm_table *table)
 	kernel.breaks = 0;
 }
 
-/* Of a table that is loaded, and not yet in use. */
+/* Checks a table that is loaded but not yet active. Returns 0 or a negative errno. */
 static int refuse(const struct dm_table *table, const struct device_check *check,
 		  struct fault *fault)
 {
@@ -153,7 +154,7 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 {
 	unsigned int high, low;
 
-	/* Only the timer's word, which is the first. */
+	/* Delay only the first such message, which the no-path timer sends. */
 	if (strcmp(text, "fail_if_no_path") == 0 && atomic_exchange(&kernel.hesitates, false))
 		while (kernel.busy)
 			usleep(1000);
@@ -199,7 +200,8 @@ int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_tabl
 	return 0;
 }
 
-static atomic_uint below_volume; /* minor of a disk that LVM has, which the kernel lets a map have, too */
+/* minor of a disk that LVM holds; the kernel still lets a map use it */
+static atomic_uint below_volume;
 
 bool holder_find(dev_t device, char *text, size_t size)
 {
@@ -262,14 +264,14 @@ void watch_close(struct dm_watch *watch)
 {
 }
 
-/* ---- the owner ---- */
+/* ---- the caller of dm_maps ---- */
 
 static struct sd_event *event;
 static struct dm_maps *maps;
-static enum plane_no_path no_path; /* of what is published, */
-static bool holds_io;              /* and this, too, */
-static bool shared;                /* and this */
-static uint32_t told_failed; /* the path that path_failed() told last */
+static enum plane_no_path no_path; /* passed to dm_maps_publish() */
+static bool holds_io;              /* passed to dm_maps_publish() */
+static bool shared;                /* passed to dm_maps_publish() */
+static uint32_t told_failed; /* last path reported by path_failed() */
 
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
@@ -289,21 +291,21 @@ static void on_starved(void *owner, uint32_t map_id, bool starved)
 {
 }
 
-static char trouble[FAULT_TEXT_MAX]; /* told last */
+static char trouble[FAULT_TEXT_MAX]; /* last reported error */
 
 static void on_fault(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	snprintf(trouble, sizeof(trouble), "%s", fault->text);
 }
 
-static char shared_by[FAULT_TEXT_MAX]; /* likewise */
+static char shared_by[FAULT_TEXT_MAX]; /* last reported second user */
 
 static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	snprintf(shared_by, sizeof(shared_by), "%s", fault->text);
 }
 
-static unsigned int vanished; /* how often that was told */
+static unsigned int vanished; /* number of vanished() callbacks */
 
 static void on_vanished(void *owner, uint32_t map_id)
 {
@@ -346,7 +348,7 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
-	kernel.busy = false; /* also after a test that failed */
+	kernel.busy = false; /* a failed test may have left it set */
 	dm_maps_close(maps);
 	sd_event_unref(event);
 	free(take(kernel.table));
@@ -362,7 +364,10 @@ static void run(uint32_t ms)
 		sd_event_run(event, end - now);
 }
 
-/* A letter for each path: A usable, F not, f its session is away, - none; o no path, but the same unit. */
+/*
+ * Publishes a map. @text has one character per disk: A is a usable path, F an unusable path, f an
+ * unusable path whose session is down, - no disk, and o a disk of the same LUN that is not a path.
+ */
 static void publish_as(uint32_t map_id, const char *identity, const char *text)
 {
 	struct dm_maps_path paths[8];
@@ -400,7 +405,7 @@ static void publish(const char *text)
 	publish_as(1, "wwid", text);
 }
 
-/* What was loaded since, and which paths are started now: capitals. */
+/* Asserts the tables loaded since the last call, and the path states (upper case: active). */
 static void expect(const char *log, const char *paths)
 {
 	char now[16] = "", loaded[sizeof(kernel.log)];
@@ -417,7 +422,7 @@ static void expect(const char *log, const char *paths)
 	assert_string_equal(now, paths);
 }
 
-/* ---- what is loaded ---- */
+/* ---- table loads ---- */
 
 static void a_path_comes_in_when_it_is_found_good(void **state)
 {
@@ -456,7 +461,7 @@ static void a_load_does_not_stop_io_for_what_is_held(void **state)
 	holds_io = true;
 	publish("AfA");
 	expect("", "Ab");
-	publish("ffA"); /* there is nothing to stop */
+	publish("ffA"); /* no path is active, so the load blocks no I/O */
 	expect("load abc; ", "abC");
 	publish("ffAA");
 	expect("", "abC");
@@ -465,7 +470,7 @@ static void a_load_does_not_stop_io_for_what_is_held(void **state)
 	expect("load abcd; ", "abCD");
 }
 
-/* The kernel would refuse the whole table for its disk. */
+/* The kernel cannot open a disk without a session and would reject the whole table. */
 static void a_path_without_a_session_gets_no_place(void **state)
 {
 	publish("Af");
@@ -539,14 +544,14 @@ static void use(unsigned int disk)
 	pthread_mutex_unlock(&kernel.lock);
 }
 
-/* Two ways to the same data, of which neither knows, would destroy them. */
+/* Two independent users of the same LUN would corrupt its data. */
 static void a_unit_that_is_used_by_itself_becomes_no_map(void **state)
 {
 	use(2);
 	publish("AAA");
-	expect("", ""); /* that is long enough for a second try */
+	expect("", ""); /* waits long enough for one retry */
 	use(0);
-	publish("AAAA"); /* with something new it does not wait for the next one */
+	publish("AAAA"); /* a new path triggers a load without the retry delay */
 	expect("create abcd; ", "ABCD");
 }
 
@@ -585,7 +590,7 @@ static void a_map_that_somebody_removed_is_told_of_and_made_again(void **state)
 	expect("create a; ", "A");
 	assert_int_equal(vanished, 1);
 	device_remove(-1, kernel.uuid, false, NULL);
-	dm_map_by_id(maps, 1)->work.urgent = true; /* the load meets that before a look does */
+	dm_map_by_id(maps, 1)->work.urgent = true; /* the load detects the removal first */
 	publish("AA");
 	expect("create ab; ", "AB");
 	assert_int_equal(vanished, 2);
@@ -603,7 +608,7 @@ static void a_unit_that_is_used_through_another_disk_becomes_no_map(void **state
 	expect("create abd; ", "ABD");
 }
 
-/* A second user is no way out then. */
+/* In this case the hint must not suggest allow-second-user. */
 static void a_map_of_before_that_has_the_unit_can_be_taken_over(void **state)
 {
 	kernel.mapped = 3;
@@ -704,7 +709,7 @@ static void a_second_user_whose_disk_goes_is_told_no_more(void **state)
 	assert_string_equal(shared_by, "");
 }
 
-/* ---- what the kernel does meanwhile ---- */
+/* ---- concurrent events ---- */
 
 static void a_path_that_fails_during_a_load_must_be_proven(void **state)
 {
@@ -715,7 +720,7 @@ static void a_path_that_fails_during_a_load_must_be_proven(void **state)
 	kernel.busy = true;
 	publish("AAA");
 	run(100);
-	dm_maps_fail_devices(maps, &first, 1); /* a message while the table is on its way */
+	dm_maps_fail_devices(maps, &first, 1); /* sends a message during the load */
 	run(20);
 	kernel.breaks = 3;
 	kernel.busy = false;
@@ -758,7 +763,7 @@ static bool queues(void)
 	return queue;
 }
 
-/* The time without a path is over, and in that moment … */
+/* Lets the no-path timeout expire, and leaves its fail_if_no_path message blocked in flight. */
 static void run_out_of_time(void)
 {
 	no_path = PLANE_NO_PATH_TIMEOUT;
@@ -803,7 +808,7 @@ static void queueing_stops_exactly_at_no_path_timeout(void **state)
 	assert_false(queues());
 }
 
-/* What the kernel counts for the map above disk 8:1. */
+/* Calls dm_maps_may_write() with these sysfs values for the map on top of disk 8:1. */
 static bool may_write(const char *inflight, const char *iostats)
 {
 	char root[] = "/tmp/test-maps.XXXXXX", command[512];
@@ -816,7 +821,7 @@ static bool may_write(const char *inflight, const char *iostats)
 		 root, inflight, iostats);
 	assert_int_equal(system(command), 0);
 	may = dm_maps_may_write(root, makedev(8, 1));
-	assert_true(dm_maps_may_write(root, makedev(8, 2))); /* nobody can tell */
+	assert_true(dm_maps_may_write(root, makedev(8, 2))); /* unknown disk: assume writes */
 	snprintf(command, sizeof(command), "rm -r %s", root);
 	assert_int_equal(system(command), 0);
 	return may;
@@ -826,7 +831,7 @@ static void writes_above_a_disk_are_counted(void **state)
 {
 	assert_true(may_write("       0        1", "1"));
 	assert_false(may_write("       7        0", "1"));
-	assert_true(may_write("       0        0", "0")); /* nobody counts */
+	assert_true(may_write("       0        0", "0")); /* I/O accounting is disabled */
 	assert_true(may_write("", "1"));
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What scrapers get: the table of metrics, the text format, the request, the program. */
+/* Tests for pathd-metrics: the metric table, the text format, HTTP requests and the program. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -31,7 +31,7 @@ static bool ends_with(const char *text, const char *end)
 	return strlen(text) > strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
 }
 
-/* Scrapers want the lines of a metric together, and promtool complains of such names. */
+/* Scrapers need the lines of a metric to be adjacent, and promtool warns about wrong suffixes. */
 static void names_are_in_order_and_end_in_their_unit(void **state)
 {
 	const struct metric *metric, *before = NULL;
@@ -60,7 +60,7 @@ static const struct idl_field *field_of(const struct idl_type *type, const char 
 	return NULL;
 }
 
-/* Returns the type that @pointer leads to; fails the test when it leads nowhere. */
+/* Returns the type at the JSON pointer @pointer. Fails the test if there is no such member. */
 static const struct idl_type *follow(const struct idl_type *type, const char *pointer)
 {
 	for (const char *at = pointer; *at == '/'; at += strcspn(at, "/")) {
@@ -96,7 +96,7 @@ static void the_interface_has_all_that_is_told(void **state)
 		if (!row->method)
 			continue;
 		type = follow(&idl_method_find(idl, row->method)->out, row->list);
-		/* A path has this of its session. */
+		/* A path takes its "from" label from its session. */
 		check_labels(type, row->labels, metric->source == METRIC_SOURCE_PATHS);
 		check_labels(type, metric->labels, false);
 		if (metric->member)
@@ -105,13 +105,13 @@ static void the_interface_has_all_that_is_told(void **state)
 	idl_free(idl);
 }
 
-/* ---- the text ---- */
+/* ---- text format ---- */
 
 struct text_row {
 	const char *name;
 	enum metric_source source;
 	const char *answer;
-	const char *text; /* stands in what is written, as whole lines; NULL: nothing is written */
+	const char *text; /* whole lines expected in the output; NULL: no output */
 };
 
 #define LUN_3 "map=\"\",target=\"\",portal=\"\",from=\"\",lun=\"3\""
@@ -225,11 +225,11 @@ static char *two_lines(void *owner)
 
 struct exchange {
 	int result;
-	unsigned int made; /* texts */
+	unsigned int made; /* number of bodies generated */
 	char answer[1024];
 };
 
-/* @request: NULL: the other side says nothing, and stays */
+/* If @request is NULL, the client sends nothing and keeps the connection open. */
 static struct exchange exchange(const char *request, int timeout_ms)
 {
 	struct exchange out = { 0 };
@@ -313,7 +313,7 @@ struct run {
 	char errors[400];
 };
 
-/* As a shell calls it; up to two arguments. */
+/* Runs the program with up to two command-line arguments. */
 static struct run run(const char *first, const char *second)
 {
 	char *arguments[] = { "pathd-metrics", (char *)first, (char *)second, NULL };
@@ -360,7 +360,7 @@ static void histograms_can_be_left_out(void **state)
 	assert_false(asks_for_latency("--no-histograms"));
 }
 
-/* A half would look as if maps were gone. */
+/* Partial output would look as if maps had disappeared. */
 static void a_refusal_leaves_nothing_but_that(void **state)
 {
 	static const char alone[] =
@@ -390,7 +390,7 @@ static void a_scraper_hears_it_over_its_connection(void **state)
 	setenv("PATHD_SOCKET", "/nonexistent/pathd.sock", 1);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
 	assert_int_equal(write(ends[0], request, strlen(request)), strlen(request));
-	/* A unit that failed each time would fill the journal. */
+	/* Exit with 0: a systemd unit that failed on every scrape would flood the journal. */
 	assert_int_equal(metrics_main(1, arguments, ends[1], stdout, errors), 0);
 	fclose(errors);
 	assert_true(read(ends[0], answer, sizeof(answer) - 1) > 0);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * pathd-mpathpersist as lvmpersist and fence_mpath call it: what it asks the daemon, and texts that
- * their patterns find.
+ * Tests pathd-mpathpersist as lvmpersist and fence_mpath call it: its daemon calls, and the output
+ * that their patterns must match.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -55,7 +55,7 @@ struct row {
 	struct fake_answer answers[FAKE_ANSWERS_MAX];
 	enum persist_status status;
 	const char *out;
-	const char *calls; /* what they contain; "": nobody is asked */
+	const char *calls; /* substring of the daemon calls; "": no call is made */
 };
 
 static const struct row rows[] = {
@@ -239,7 +239,7 @@ static void check_row(void **state)
 	free(line);
 }
 
-/* As LIO answers. */
+/* LIO's response to REPORT CAPABILITIES. */
 static const uint8_t capabilities[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
 
 static void units_answers_are_printed(void **state)
@@ -275,7 +275,7 @@ static void units_answers_are_printed(void **state)
 	free(text);
 }
 
-/* Any block device that the kernel has stands for a map's. */
+/* Any existing block device serves as the map's device. */
 static void a_device_is_found_among_the_maps(void **state)
 {
 	DIR *folder = opendir("/sys/dev/block");

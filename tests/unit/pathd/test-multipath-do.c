@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * multipath and multipathd where they change something, or decide what their callers do next: what
- * pathd is asked, the exit status, and the words that callers look for.
+ * Tests the multipath and multipathd commands that change state or on whose result callers act: the
+ * daemon calls, the exit status, and the strings that callers search for.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,14 +33,14 @@
 struct row {
 	const char *name;
 	const char *line;
-	const char *said;   /* all that comes on both outputs; of the daemon: its answer */
-	const char *call;   /* what pathd is asked besides; NULL: nothing */
-	const char *answer; /* to that; NULL: OK */
-	int status;         /* of the program */
+	const char *said;   /* stdout and stderr combined, or multipathd's reply */
+	const char *call;   /* call expected besides the listings; NULL: none */
+	const char *answer; /* pathd's reply to that call; NULL: OK */
+	int status;         /* exit status of multipath */
 };
 
 static const struct row rows[] = {
-	/* the daemon's commands */
+	/* multipathd commands */
 	{ "a known path is there already", "multipathd add path /dev/sdb", .said = "ok\n" },
 	{ "a new disk brings its unit's map", "multipathd add path sdf", .said = "ok\n",
 	  .call = "AttachUnit\",\"parameters\":{\"target\":\"iqn.2026-01.org.example:vol0\","
@@ -73,7 +73,7 @@ static const struct row rows[] = {
 	{ "a machine that goes down has it queue", "multipathd forcequeueing daemon",
 	  .said = "ok\n" },
 
-	/* the program */
+	/* the multipath program */
 	{ "names alone", "multipath -l -v1", .said = "data\n" OTHER_WWID "\n" },
 	{ "one map, not checked", "multipath -l " OTHER_WWID,
 	  .said = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
@@ -206,7 +206,9 @@ static void a_path_that_was_taken_away_comes_back(void **state)
 
 static char folder[] = "/tmp/pathd-multipath-XXXXXX";
 
-/* With a disk that has LUN 300 in the flat way of addressing, which the kernel calls 16684. */
+/*
+ * Creates a fake sysfs with one disk. Its LUN is 300 in flat space addressing, 16684 to the kernel.
+ */
 static int make_folder(void **state)
 {
 	if (!mkdtemp(folder) || chdir(folder) < 0 || mkdir("class", 0700) < 0 ||

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * multipathd's commands as their callers give them, and what these find in the answers: whole texts
- * where a caller compares them, else the pattern that he looks for.
+ * Tests multipathd's show commands as real callers issue them. A test checks the complete reply if
+ * the caller compares it, and otherwise the pattern that the caller searches for.
  */
 #include <json-c/json.h>
 #include <regex.h>
@@ -28,9 +28,9 @@
 struct row {
 	const char *name;
 	const char *line;
-	const char *answer;  /* all of it; NULL: */
-	const char *pattern; /* stands in it */
-	bool user;           /* asked by another user than root */
+	const char *answer;  /* the complete reply, or NULL to use the pattern */
+	const char *pattern; /* regular expression that the reply must match */
+	bool user;           /* the caller is not root */
 };
 
 static const struct row rows[] = {
@@ -201,7 +201,7 @@ static void lines_are_words(void **state)
 	assert_true(words_split("1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7", &words) < 0);
 }
 
-/* One disk has a folder in sysfs, as the kernel lays it out; the others are just gone. */
+/* Only one disk exists in the fake sysfs; the others appear to have been removed. */
 static char folder[] = "/tmp/pathd-multipath-XXXXXX";
 
 static int make_sysfs(void **state)

@@ -57,7 +57,7 @@ static void add_option(struct conversation *talk, uint32_t option, const void *d
 	talk->in_bytes += 16 + length;
 }
 
-/** Feeds one message; what it consumed is dropped from the front. */
+/** Passes one message to the handshake and removes the consumed bytes from the input. */
 static void feed(struct conversation *talk)
 {
 	size_t consumed;
@@ -77,7 +77,7 @@ static void greet(struct conversation *talk, uint32_t flags)
 	feed(talk);
 }
 
-/** The type of the @index'th reply in talk->out; 0: there is none. */
+/** Returns the type of reply number @index in conv->out, or 0 if there is no such reply. */
 static uint32_t reply_type(const struct conversation *talk, unsigned int index)
 {
 	size_t at = 0;
@@ -151,9 +151,9 @@ static void go_tells_size_flags_and_blocks(void **state)
 	assert_int_equal(get_be16(talk.out + 20), 0); /* export */
 	assert_int_equal(get_be64(talk.out + 22), volume.size_bytes);
 	assert_int_equal(get_be16(talk.out + 30), volume.flags);
-	assert_int_equal(get_be16(talk.out + 32 + 20), 1); /* name, because it was asked for */
+	assert_int_equal(get_be16(talk.out + 32 + 20), 1); /* name, as requested */
 	assert_memory_equal(talk.out + 32 + 22, "vol0", 4);
-	assert_int_equal(get_be16(talk.out + 58 + 20), 3); /* block sizes, unasked */
+	assert_int_equal(get_be16(talk.out + 58 + 20), 3); /* block sizes, not requested */
 	assert_int_equal(get_be32(talk.out + 58 + 22), 512);
 	assert_int_equal(get_be32(talk.out + 58 + 26), 4096);
 	assert_int_equal(get_be32(talk.out + 58 + 30), NBD_PAYLOAD_MAX);
@@ -188,7 +188,7 @@ static void who_is_turned_away_hears_why(void **state)
 	assert_int_equal(reply_type(&talk, 0), POLICY);
 	assert_int_equal(talk.out_bytes, 20 + strlen(why));
 	assert_memory_equal(talk.out + 20, why, strlen(why));
-	add_option(&talk, 1, NULL, 0); /* EXPORT_NAME, which has no answer but an export */
+	add_option(&talk, 1, NULL, 0); /* EXPORT_NAME has no error reply */
 	feed(&talk);
 	assert_int_equal(talk.step, NBD_STEP_END);
 	assert_int_equal(talk.out_bytes, 0);
@@ -218,10 +218,10 @@ static void malformed_go_is_invalid(void **state)
 	} rows[] = {
 		{ { 0 }, 0 },
 		{ { 0 }, 5 },
-		{ { 0, 0, 0, 1, 'v' }, 6 },       /* no room for the count */
+		{ { 0, 0, 0, 1, 'v' }, 6 },       /* the count is truncated */
 		{ { 0xff, 0xff, 0xff, 0xff }, 6 },
-		{ { 0, 0, 0, 0, 0, 1 }, 6 },      /* one code announced, none there */
-		{ { 0, 0, 0, 0, 0, 0, 0, 0 }, 8 }, /* a surplus code */
+		{ { 0, 0, 0, 0, 0, 1 }, 6 },      /* count is 1, but no code follows */
+		{ { 0, 0, 0, 0, 0, 0, 0, 0 }, 8 }, /* one code too many */
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -329,7 +329,7 @@ static void endless_options_are_cut_off(void **state)
 struct row {
 	const char *name;
 	struct nbd_request request;
-	uint16_t without; /* flags that the export does not have here */
+	uint16_t without; /* export flags to clear for this case */
 	uint16_t with;
 	bool structured;
 	enum nbd_error error;

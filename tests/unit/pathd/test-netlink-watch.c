@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Silence, in virtual time: a connection is a list of what happens on it, TCP's counters follow. */
+/*
+ * Tests the detection of unresponsive connections in virtual time. Each scenario lists what happens
+ * on a connection, and the TCP counters are simulated from that.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,31 +16,31 @@
 #define BEGIN_MS 100000
 #define NEVER UINT64_MAX
 
-/** What the target and the network do; times since the start. */
+/** The behaviour of the target and the network. Times are relative to the start. */
 struct course {
 	const char *name;
 	uint32_t path_timeout_ms;
 	uint32_t nop_interval_ms;
 	uint64_t io_from_ms, io_until_ms; /* commands are sent every io_every_ms */
 	uint32_t io_every_ms;
-	uint32_t answer_ms;   /* a command is answered that long after; its ACK comes at once */
-	uint64_t hole_ms;     /* from here on nothing arrives anywhere */
-	uint64_t deaf_ms;     /* from here on TCP acknowledges, but nothing is answered */
-	uint32_t ping_delay_ms; /* until the kernel has a ping; 0: 1 */
-	uint64_t stall_from_ms, stall_until_ms; /* our machine stands still, also its network */
-	uint64_t end_ms;      /* of the watching */
-	uint64_t dead_from_ms, dead_until_ms; /* expected; both NEVER: it lives */
+	uint32_t answer_ms;   /* response delay of a command; its TCP ACK is immediate */
+	uint64_t hole_ms;     /* from this time, the network drops all packets */
+	uint64_t deaf_ms;     /* from this time, only TCP ACKs arrive, no responses */
+	uint32_t ping_delay_ms; /* delay until the kernel sends a ping; 0 means 1 */
+	uint64_t stall_from_ms, stall_until_ms; /* the local host and its network are frozen */
+	uint64_t end_ms;      /* end of the simulation */
+	uint64_t dead_from_ms, dead_until_ms; /* expected detection; both NEVER: stays up */
 	uint64_t looks_max, pings_max;
 };
 
-/** The connection. */
+/** The simulated connection. */
 struct line {
 	const struct course *course;
 	uint64_t now_ms; /* since the start */
 	struct watch_sample sample;
 	uint64_t heard_ms, sent_ms;
-	uint64_t unacked_ms; /* first byte on its way; NEVER: none */
-	uint64_t answers[4096]; /* due times */
+	uint64_t unacked_ms; /* when the oldest unacknowledged byte was sent, or NEVER */
+	uint64_t answers[4096]; /* due times of the responses */
 	size_t answer_first, answer_count;
 	uint64_t ping_due_ms, ping_answer_ms;
 	uint64_t looks, pings;
@@ -71,7 +74,7 @@ static void pass_millisecond(struct line *line)
 	const struct course *course = line->course;
 	const uint64_t at = line->now_ms;
 
-	/* After a standstill of ours the network goes on. */
+	/* After a local stall, the network delivers the pending data. */
 	if (line->unacked_ms != NEVER && !black(line)) {
 		line->unacked_ms = NEVER;
 		line->sample.acknowledged_bytes += 48;
@@ -79,7 +82,7 @@ static void pass_millisecond(struct line *line)
 	}
 	if (line->unacked_ms != NEVER)
 		line->sample.busy_us += 1000;
-	/* Retransmissions, which hide when sending began. */
+	/* Retransmissions overwrite the time of the first transmission. */
 	if (line->unacked_ms != NEVER && (at - line->unacked_ms) % 200 == 199)
 		line->sent_ms = at;
 	if (at >= course->io_from_ms && at < course->io_until_ms &&
@@ -115,7 +118,7 @@ static const struct watch_sample *sample(struct line *line)
 	return &line->sample;
 }
 
-/* Returns when it was found dead, or NEVER. */
+/* Runs the scenario. Returns when the connection was declared dead, or NEVER. */
 static uint64_t watch_line(struct line *line)
 {
 	const struct course *course = line->course;

@@ -14,7 +14,7 @@
 #include "kernel/netlink/message.h"
 #include "kernel/netlink/parameters.h"
 
-/* Golden bytes are those of a little-endian machine, as the kernel's are where these tests run. */
+/* Netlink uses host byte order, and the expected bytes are written for a little-endian host. */
 #if __BYTE_ORDER__ != __ORDER_LITTLE_ENDIAN__
 #error "golden bytes are little-endian"
 #endif
@@ -26,7 +26,7 @@
 struct golden {
 	const char *name;
 	void (*build)(struct netlink_batch *batch);
-	const char *bytes; /* hexadecimal; blanks do not count */
+	const char *bytes; /* hexadecimal; spaces are ignored */
 };
 
 static void build_create_session(struct netlink_batch *batch)
@@ -178,7 +178,7 @@ static void step_never_leaves(void **state)
 	assert_int_equal(netlink_message_step(none, 3), 3);
 }
 
-/* The names, the timers and what was agreed: every parameter once, and no secret. */
+/* The batch sets names, timers and negotiated values: each parameter once, and no credentials. */
 static void whole_handover_fits(void **state)
 {
 	static struct netlink_batch batch;
@@ -210,7 +210,7 @@ static void whole_handover_fits(void **state)
 		const char *value = (const char *)batch.bytes + at + 72;
 
 		if (batch.commands[i] == NETLINK_SET_PARAMETER) {
-			assert_false(parameter >= 22 && parameter <= 25); /* names and passwords */
+			assert_false(parameter >= 22 && parameter <= 25); /* CHAP credentials */
 			assert_false(seen[parameter]);
 			seen[parameter] = true;
 		}
@@ -332,7 +332,7 @@ static void check_event(void **state)
 		assert_ptr_equal(event.pdu, bytes + 72);
 }
 
-/* ---- words, marks, sizes ---- */
+/* ---- error texts, session marks, queue depths ---- */
 
 static void every_error_has_words(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A service manager that reads, and one that does not. */
+/* Tests notifications to the service manager, including one that does not read its socket. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,12 +17,12 @@
 
 #include "notify.h"
 
-#define MANY 100000 /* more messages than any queue of the kernel takes */
+#define MANY 100000 /* more messages than any socket queue holds */
 
 struct manager {
 	int fd;
 	char text[256]; /* the last message */
-	int passed;     /* the descriptor that came with it; -1: none */
+	int passed;     /* descriptor passed with it, or -1 */
 };
 
 static int set_up(void **state)
@@ -51,7 +51,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* False: nothing is there. */
+/* Receives one message. Returns false if none is queued. */
 static bool hear(struct manager *manager)
 {
 	_Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(int))];
@@ -124,7 +124,7 @@ static void signs_of_life_come_in_time(void **state)
 	assert_true(hear(manager));
 	assert_string_equal(manager->text, "WATCHDOG=1");
 	notify_turn(&notify);
-	assert_false(hear(manager)); /* not in each turn */
+	assert_false(hear(manager)); /* not sent in every loop iteration */
 	notify.beaten_us -= 10000000;
 	notify_turn(&notify);
 	assert_true(hear(manager));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Lost writes that are held: what became of them when they may go. */
+/* Tests what happens to held unacknowledged writes when their write drain completes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +30,7 @@ static int set_up(void **state)
 	return 0;
 }
 
-/* An answer "busy" after a long proof must not be the end of it. */
+/* The retry deadline restarts, so that a BUSY status after a long drain does not fail the write. */
 static void a_long_proof_leaves_time_for_retries(void **state)
 {
 	struct io lost = {
@@ -54,7 +54,10 @@ static void on_done(struct worker *of, struct io *io, int error)
 	*(int *)io->owner = error;
 }
 
-/* One that ends every connection it is sent over is given up; but the last copy may still land. */
+/*
+ * A write that breaks every connection eventually fails. The target may still execute its last
+ * copy, so the error must wait for the drain.
+ */
 static void a_lost_write_is_over_before_its_client_hears_an_error(void **state)
 {
 	struct path_counters counters = { 0 };
@@ -74,7 +77,7 @@ static void a_lost_write_is_over_before_its_client_hears_an_error(void **state)
 	list_init(&lost.node);
 	path_hold(&lost, &path);
 	for (unsigned int losses = 0; losses <= DSM_LOSSES_MAX; losses++) {
-		list_remove(&lost.node); /* it was sent */
+		list_remove(&lost.node); /* simulate sending it */
 		assert_true(io_on_lost(&worker, &lost, true));
 		io_run_fresh(&worker);
 		assert_int_equal(lost.state, IO_HELD);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* How often and how long a lost session tries to come back. */
+/* Tests the reconnect backoff: the delay between login attempts and the timeout of each attempt. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,8 +17,8 @@ struct row {
 	struct pace pace;
 	enum iscsi_login_retry retry;
 	uint32_t pause_ms;
-	uint32_t attempt_ms; /* of at most 15000 */
-	uint32_t connect_ms; /* of at most attempt_ms */
+	uint32_t attempt_ms; /* at most 15000 */
+	uint32_t connect_ms; /* at most attempt_ms */
 };
 
 static const struct row rows[] = {
@@ -60,7 +60,7 @@ static void check_row(void **state)
 	assert_int_equal(pace_connect_ms(&row->pace, attempt_ms), row->connect_ms);
 }
 
-/* ---- sessions that die young ---- */
+/* ---- flapping sessions ---- */
 
 static void who_is_thrown_out_again_and_again_waits_longer(void **state)
 {
@@ -69,7 +69,7 @@ static void who_is_thrown_out_again_and_again_waits_longer(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(pauses_ms); i++)
 		assert_int_equal(pace_on_death(&youth, 20, 50, 5000), pauses_ms[i]);
-	/* For so long lives who takes turns with another one. */
+	/* Sessions last this long when two hosts alternately reinstate each other's session. */
 	assert_int_equal(pace_on_death(&youth, 6500, 50, 5000), 5000);
 	assert_int_equal(pace_on_death(&youth, 24999, 50, 5000), 5000);
 	assert_int_equal(pace_on_death(&youth, 25000, 50, 5000), 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What people see: tables, trees, sizes, times; character by character. */
+/* Tests pathctl's exact human-readable output: tables, trees, sizes and times. */
 #include <json-c/json.h>
 #include <locale.h>
 #include <setjmp.h>
@@ -295,7 +295,7 @@ static void status_begins_with_a_fence(void **state)
 	      "    hint: look\n");
 }
 
-/* "session": 1 ends. */
+/* Selects the paths of session 1 as the ones that would fail. */
 static bool first_ends(const void *owner, struct json_object *path)
 {
 	return number_of(path, "session") == 1;
@@ -364,7 +364,7 @@ static void an_event_is_a_line(void **state)
 	      false, "2023-11-14 22:13:20.123  info     map m: alias changed\n");
 }
 
-/* ---- texts ---- */
+/* ---- text formatting ---- */
 
 static void sizes_are_human(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tables on terminals of any width, and for programs. */
+/* Tests table output on terminals of different widths, and when the output is not a terminal. */
 #include <json-c/json.h>
 #include <locale.h>
 #include <setjmp.h>
@@ -22,7 +22,7 @@
 #define ROW(id, name, state, note)                                                           \
 	"{\"id\":" id ",\"target\":\"" name "\",\"state\":\"" state "\",\"note\":\"" note "\"," \
 	"\"stats\":{\"ios\":7}}"
-#define LONG_NAME "iqn.2026-01.org.example.storage.array-17:volume-group-a.data" /* 60 */
+#define LONG_NAME "iqn.2026-01.org.example.storage.array-17:volume-group-a.data" /* 60 characters */
 
 static const struct table table = {
 	.list = "rows",
@@ -44,7 +44,7 @@ static const struct table table = {
 static const char rows_text[] = "{\"rows\":[" ROW("1", "a", "up", "") "," ROW("2", "b", "slow", "x  y ")
 	"," ROW("3", "c", "failed", "") "," ROW("4", "d", "up", "\\u001b[2J") "]}";
 
-/* What is printed; freed by the caller. */
+/* Returns the printed table. The caller frees it. */
 static char *print(const char *text, struct screen screen)
 {
 	struct json_object *answer = json_tokener_parse(text);
@@ -101,7 +101,7 @@ static void what_failed_is_red(void **state)
 	free(output);
 }
 
-/* The name, put together from the lines that it takes: the second column. */
+/* Asserts that all lines fit in @width and that the wrapped second column adds up to LONG_NAME. */
 static void check_folded(const char *output, size_t width)
 {
 	char name[100] = "";
@@ -159,7 +159,7 @@ static void columns_are_chosen_by_name(void **state)
 	      "no     1\n");
 }
 
-/* What the daemon tells can be shown before anybody has made a column of it. */
+/* Any field of the daemon's reply can be shown, even if it has no predefined column. */
 static void fields_of_the_interface_are_columns_too(void **state)
 {
 	static const struct {

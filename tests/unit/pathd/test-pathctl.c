@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * pathctl against a daemon of a few lines: what it sends for each command line, what it prints,
- * how it ends.
+ * Tests pathctl against a fake daemon: the call for each command line, the output and the exit
+ * status.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -23,14 +23,14 @@
 
 #include "command.h"
 
-/* A daemon that notes one call and answers with what it was given. */
+/* A fake daemon that records one call and sends canned replies. */
 struct daemon {
 	char folder[64];
 	char path[96];
 	int listener;
 	pthread_t thread;
 	const char
-		*answer; /* several, each with its NUL, then an empty one; NULL: closes at once */
+		*answer; /* NUL-terminated replies, then an empty one; NULL: no reply */
 	char call[4096];
 };
 
@@ -75,7 +75,7 @@ static void begin(struct daemon *daemon, const char *answer)
 
 static void end(struct daemon *daemon)
 {
-	/* One who never connected leaves it waiting. */
+	/* Wake the thread from accept() in case pathctl never connected. */
 	shutdown(daemon->listener, SHUT_RDWR);
 	pthread_join(daemon->thread, NULL);
 	close(daemon->listener);
@@ -89,7 +89,7 @@ struct run {
 	char *errors;
 };
 
-/* Splits the line at blanks; the socket is added. */
+/* Splits @line at spaces, appends --socket if @socket is not NULL, and runs pathctl. */
 static struct run run_line(const char *line, const char *socket)
 {
 	char *copy = strdup(line);
@@ -121,7 +121,7 @@ static void run_free(struct run *run)
 	free(run->errors);
 }
 
-/* ---- what is sent ---- */
+/* ---- calls ---- */
 
 struct call_row {
 	const char *line;
@@ -229,7 +229,7 @@ static const struct call_row call_rows[] = {
 	  "\"more\":true}" },
 };
 
-/* As call_rows, answered with one map that it was done on. */
+/* Like call_rows, but the daemon replies with a successful result for one map. */
 static const struct call_row change_rows[] = {
 	{ "pr join data", CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"join\"") },
 	{ "pr leave --all", CALL("ChangeReservation", "\"action\":\"leave\"") },
@@ -280,7 +280,7 @@ static void check_call(void **state)
 	run_free(&run);
 }
 
-/* ---- how it ends ---- */
+/* ---- output and exit status ---- */
 
 struct end_row {
 	const char *name;
@@ -487,7 +487,7 @@ static void no_daemon_is_status_3(void **state)
 	assert_non_null(strstr(run.errors, "cannot reach pathd at /tmp/pathctl-test-nobody"));
 	assert_non_null(strstr(run.errors, "hint: start it"));
 	run_free(&run);
-	/* 3 is a fenced node there. */
+	/* For the pr subcommands, exit status 3 means that the node is fenced. */
 	run = run_line("pr verify --quick", "/tmp/pathctl-test-nobody/pathd.sock");
 	assert_int_equal(run.status, STATUS_UNKNOWN);
 	run_free(&run);
@@ -519,7 +519,7 @@ static void a_silent_daemon_is_given_up(void **state)
 
 /* ---- terminals ---- */
 
-/* The first @lines that a terminal of 60 columns gets. */
+/* Runs pathctl on a terminal with 60 columns and stores the first @lines lines in @output. */
 static void run_on_terminal(const char *const *words, int count, int lines, char *output)
 {
 	const struct winsize window = { .ws_row = 25, .ws_col = 60 };
@@ -530,7 +530,7 @@ static void run_on_terminal(const char *const *words, int count, int lines, char
 	assert_int_equal(openpty(&terminal, &fd, NULL, NULL, &window), 0);
 	out = fdopen(fd, "w");
 	assert_int_equal(pathctl_main(count, words, out, stderr), STATUS_DONE);
-	/* It comes in pieces. */
+	/* The output can arrive in pieces. */
 	while (lines > 0) {
 		assert_int_equal(read(terminal, output, 1), 1);
 		lines -= *output++ == '\n';

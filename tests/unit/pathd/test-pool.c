@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Jobs of the pool: order, completion in the loop, the end; and name resolution. */
+/*
+ * Tests for the thread pool (job order, completion in the event loop, shutdown) and name
+ * resolution.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <pthread.h>
@@ -22,14 +25,14 @@
 struct world {
 	sd_event *event;
 	struct pool *pool;
-	pthread_mutex_t gate; /* held by a test to keep a job from going on */
-	int order[JOBS];      /* of run(), numbers of jobs */
-	int running;          /* at this moment, of the store lane */
+	pthread_mutex_t gate; /* a test holds this to block jobs */
+	int order[JOBS];      /* job numbers in execution order */
+	int running;          /* jobs currently in run_in_order() */
 	int most_running;
 	int run_count;
 	int done_count;
 	int cancelled_count;
-	int at_gate; /* jobs that got there */
+	int at_gate; /* jobs that have entered run_at_gate() */
 	int through_gate;
 };
 
@@ -62,7 +65,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Until @done jobs are done; the time is a bound for a broken pool, not a measure. */
+/* Runs the event loop until *@count reaches @wanted. The time limit only bounds a broken pool. */
 static void loop_until(struct world *world, const int *count, int wanted)
 {
 	for (int i = 0; i < 1000 && *count < wanted; i++)
@@ -210,10 +213,10 @@ static void await_two(const int *count)
 	assert_int_equal(__atomic_load_n(count, __ATOMIC_SEQ_CST), 2);
 }
 
-/* As name servers that never answer: the daemon ends all the same. */
+/* The daemon must be able to exit while lookups hang on an unresponsive name server. */
 static void the_end_waits_for_nobody_else(void **state)
 {
-	static struct numbered *left_behind[2]; /* reachable, so that it counts as no leak */
+	static struct numbered *left_behind[2]; /* stays reachable to avoid a leak report */
 	struct world *world = *state;
 
 	pthread_mutex_lock(&world->gate);
@@ -228,12 +231,12 @@ static void the_end_waits_for_nobody_else(void **state)
 	assert_int_equal(world->run_count, 0);
 	assert_int_equal(world->cancelled_count, 4);
 	assert_int_equal(world->done_count, 4);
-	/* The threads that were left behind end by themselves. */
+	/* The abandoned threads exit when their jobs return. */
 	pthread_mutex_unlock(&world->gate);
 	await_two(&world->through_gate);
 }
 
-/* ---- names ---- */
+/* ---- name resolution ---- */
 
 struct answer {
 	int count;

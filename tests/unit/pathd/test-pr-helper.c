@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* QEMU's side of the connection: what the helper answers to SCSI bytes, and when it hangs up. */
+/*
+ * Tests the reservation helper from QEMU's side: its responses to SCSI commands, and the protocol
+ * errors on which it closes the connection.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <json-c/json.h>
@@ -26,7 +29,7 @@
 
 #define OWN 0xaabbccccbbaa0001
 
-/* ---- commands that change something ---- */
+/* ---- PERSISTENT RESERVE OUT ---- */
 
 struct out_row {
 	const char *name;
@@ -100,7 +103,7 @@ static void results_become_status(void **state)
 	}
 }
 
-/* ---- answers ---- */
+/* ---- PERSISTENT RESERVE IN ---- */
 
 static void keys_are_listed(void **state)
 {
@@ -113,7 +116,7 @@ static void keys_are_listed(void **state)
 	assert_int_equal(reply.status, 0);
 	assert_int_equal(reply.length, 24);
 	assert_int_equal(get_be32(reply.data), 7);
-	/* The whole length, so that the guest asks again with more room. */
+	/* The header has the full length, so that the guest retries with a larger buffer. */
 	assert_int_equal(get_be32(reply.data + 4), 2002 * 8);
 	assert_true(get_be64(reply.data + 8) == OWN && get_be64(reply.data + 16) == OWN);
 	pr_reply_keys(&reply, reservation, PR_DATA_MAX);
@@ -147,7 +150,7 @@ static void the_reservation_is_told(void **state)
 
 static void capabilities_are_cut_to_pathds(void **state)
 {
-	/* LIO's: it can do more than is passed on. */
+	/* LIO's response, which has more capabilities than the helper passes on. */
 	static const uint8_t unit[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
 	static const uint8_t expected[] = { 0x00, 0x08, 0x00, 0x80, 0xe0, 0x01, 0x00, 0x00 };
 	struct pr_reply reply = { 0 };
@@ -265,7 +268,7 @@ static void check_talk(void **state)
 	close(ends[0]);
 }
 
-/* ---- from the guest's command to the daemon; a loop device stands for the map's ---- */
+/* ---- end to end, from the guest's command to the daemon; a loop device acts as the map ---- */
 
 #define DEVICE "/dev/loop0"
 #define MAPS(device)                                                                             \
@@ -288,8 +291,8 @@ struct whole_row {
 	uint8_t cdb[PR_CDB_BYTES];
 	uint64_t service_key;
 	uint8_t status;
-	uint32_t length;   /* of the data */
-	const char *calls; /* what they contain */
+	uint32_t length;   /* expected data length */
+	const char *calls; /* substring of the daemon calls */
 };
 
 static const struct whole_row whole_rows[] = {
@@ -364,7 +367,7 @@ static void check_whole(void **state)
 	assert_int_equal(get_be32(answer), row->status);
 	assert_int_equal(get_be32(answer + 4), row->length);
 	assert_non_null(strstr(calls, row->calls));
-	/* Each refusal has its reason. */
+	/* The helper logs a reason for each rejected command. */
 	assert_int_equal(*server.errors == '\0', row->status == SCSI_GOOD);
 	free(server.errors);
 	free(calls);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Records of open-iscsi: text, files, and what iscsiadm would find. */
+/* Tests for open-iscsi records: their text format and the file layout that iscsiadm expects. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -270,7 +270,10 @@ static void a_long_name_has_its_file(void **state)
 	assert_int_equal(record_save(*state, record, NULL), 0);
 }
 
-/* Of an older version, and so a file where newer ones have a folder: it may have a secret. */
+/*
+ * Older versions store a discovery record as a file where newer ones use a directory. The file may
+ * contain a secret, so it must be kept.
+ */
 static void a_source_outlives_its_nodes_link(void **state)
 {
 	const char *folder = *state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which daemon may have the run folder. */
+/* Tests which daemon instance may lock the run directory. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which secrets are taken, that they are kept encrypted, and that no error shows one. */
+/* Tests that secrets are validated, stored encrypted, and never shown in an error message. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -27,7 +27,7 @@ struct row {
 	const char *text;
 	size_t length;
 	unsigned int exceptions;
-	const char *secret; /* NULL: refused */
+	const char *secret; /* NULL: rejected */
 };
 
 static const struct row rows[] = {
@@ -160,7 +160,7 @@ static void sealing(void **state)
 	assert_memory_not_equal(sealed.bytes, secret.bytes, secret.length);
 	assert_memory_not_equal(sealed.nonce, second.nonce, sizeof(sealed.nonce));
 
-	/* The next daemon has the same key. */
+	/* A restarted daemon loads the same key. */
 	assert_int_equal(secret_key_open(folder->path, &again, &fault), 0);
 	assert_int_equal(secret_unseal(again, &sealed, &opened, &fault), 0);
 	assert_true(secret_equal(&opened, &secret));
@@ -175,7 +175,10 @@ static void sealing(void **state)
 		assert_int_equal(secret.bytes[i], 0);
 }
 
-/* By another implementation of AES-256-GCM: databases outlive libraries. */
+/*
+ * Another AES-256-GCM implementation encrypted this secret. Existing databases must remain readable
+ * if the crypto library changes.
+ */
 static void sealed_elsewhere(void **state)
 {
 	static const uint8_t key_bytes[32] = { 0,  1,  2,  3,  4,  5,  6,  7,  8,  9,  10,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Kernel sessions and their executor with a kernel that carries out every command, unless told
- * otherwise, and says what the test lets it say. In place of command.c, sysfs.c, store.c and
- * carrier.c.
+ * Tests kernel iSCSI sessions and their executor thread against a fake kernel. The fake kernel
+ * executes every command successfully unless a test sets an error, and sends the events that the
+ * test injects. This file replaces command.c, sysfs.c, store.c and carrier.c.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,19 +25,19 @@
 
 #define SID 5
 #define HOST 3
-#define JOB_MS 50 /* a job of the executor is done by then */
+#define JOB_MS 50 /* an executor job completes within this time */
 
-/* ---- the kernel ---- */
+/* ---- fake kernel ---- */
 
 static struct {
 	pthread_mutex_t lock;
-	int events[2];      /* ours, and the one that pathd listens on */
-	int start_result;   /* of the next START */
+	int events[2];      /* socket pair: the test's end, pathd's end */
+	int start_result;   /* result of the next START */
 	enum sysfs_session state;
-	bool breaks_later;  /* after it was looked at */
+	bool breaks_later;  /* the session fails right after its state is read */
 	unsigned int hold_s; /* recovery_tmo */
-	uint32_t busy;      /* commands that do not end */
-	unsigned int sent;  /* PDUs */
+	uint32_t busy;      /* number of commands that never complete */
+	unsigned int sent;  /* number of PDUs sent */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 int command_open(struct command_socket *command, struct fault *fault)
@@ -59,7 +59,10 @@ int module_load(const char *name, struct fault *fault)
 	return 0;
 }
 
-/* The text behind the uevent of a SET_PARAM, whose number is the third word of what is asked. */
+/*
+ * Handles SET_PARAM. The parameter number is the third word of the request, and the value follows
+ * the iscsi_uevent as text.
+ */
 static void take_parameter(const uint8_t *message)
 {
 	uint32_t parameter;
@@ -164,7 +167,7 @@ unsigned int carrier_interface_to(const char *peer)
 	return 0;
 }
 
-/* An event of the kernel: its number, then the words of its answer. */
+/* Sends a kernel event of type @event with the first three words of its reply union. */
 static void say(uint32_t event, uint32_t first, uint32_t second, uint32_t third)
 {
 	const uint32_t words[18] = { sizeof(words), [4] = event, [14] = first, second, third };
@@ -182,7 +185,7 @@ static void say_destroyed(void)
 	say(104, HOST, SID, 0);
 }
 
-/* ---- the owner ---- */
+/* ---- the caller of netlink_sessions ---- */
 
 static struct sd_event *event;
 static struct netlink_sessions *sessions;
@@ -263,7 +266,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* The executor does what it has to, and only then the loop goes on. */
+/* Alternately lets the executor finish its jobs and runs the event loop until it is idle. */
 static void turn(void)
 {
 	for (unsigned int i = 0; i < 4; i++) {
@@ -311,7 +314,7 @@ static void open_login(void)
 	close(fd);
 }
 
-/* ---- what is told ---- */
+/* ---- tests ---- */
 
 static void a_lost_session_takes_another_connection(void **state)
 {
@@ -331,7 +334,9 @@ static void somebody_ends_a_session_while_a_socket_is_bound(void **state)
 	expect("attached 1; ");
 	say_broken();
 	expect("down 1; ");
-	/* The end of the job is heard first, and finds the word in the socket. */
+	/*
+	 * The job's completion is dispatched first, while the kernel event is still in the socket.
+	 */
 	sd_event_source_set_priority(sessions->event_source, SD_EVENT_PRIORITY_IDLE);
 	open_login();
 	usleep(JOB_MS * 1000);
@@ -349,7 +354,7 @@ static void a_loss_of_before_does_not_end_the_next_connection(void **state)
 	turn();
 	kernel.start_result = -ENOTCONN;
 	attach(2);
-	say_broken(); /* heard before the executor's word */
+	say_broken(); /* arrives before the executor's result */
 	expect("down 2; ");
 	open_login();
 	turn();
@@ -357,7 +362,7 @@ static void a_loss_of_before_does_not_end_the_next_connection(void **state)
 	expect("attached 3; ");
 }
 
-/* As when the socket overflows. */
+/* Events are lost like this when the netlink socket overflows. */
 static void words_lost_while_looking_are_looked_for_again(void **state)
 {
 	attach(1);
@@ -390,7 +395,7 @@ static void an_adopted_session_holds_its_io_as_before(void **state)
 	attach(2);
 	expect("attached 2; ");
 	assert_int_equal(kernel.hold_s, 120);
-	netlink_sessions_hold(sessions, 1, 0); /* a map has its disks now */
+	netlink_sessions_hold(sessions, 1, 0); /* its disks now belong to a map */
 	turn();
 	assert_int_equal(kernel.hold_s, 0);
 }
@@ -400,7 +405,7 @@ static void what_is_held_now_has_a_time_of_its_own(void **state)
 	attach(1);
 	expect("attached 1; ");
 	netlink_sessions_hold(sessions, 1, 5);
-	netlink_sessions_hold_now(sessions, 1, 60); /* nothing is held while it is up */
+	netlink_sessions_hold_now(sessions, 1, 60); /* no effect while the session is up */
 	turn();
 	assert_int_equal(kernel.hold_s, 5);
 	say_broken();
@@ -429,7 +434,7 @@ static void a_hold_that_cannot_be_made_longer_is_told(void **state)
 	expect("not held; ");
 }
 
-/* The target would carry them out after a Logout as well, and nobody could tell when that is over. */
+/* The target would still execute them after a Logout, and pathd could not tell when they finish. */
 static void commands_that_do_not_end_are_not_logged_out(void **state)
 {
 	attach(1);
@@ -440,14 +445,14 @@ static void commands_that_do_not_end_are_not_logged_out(void **state)
 	usleep(500000);
 	expect("down 1; ");
 	assert_int_equal(kernel.sent, 0);
-	open_login(); /* the kernel's session is still there */
+	open_login(); /* the kernel session still exists */
 	turn();
 	attach(2);
 	expect("attached 2; ");
 	netlink_sessions_logout(sessions, 1, 0, false);
 	expect("down 2; ");
 	assert_int_equal(kernel.sent, 0);
-	netlink_sessions_destroy(sessions, 1); /* only now: what it holds would go with it */
+	netlink_sessions_destroy(sessions, 1); /* last: this discards its held I/O */
 	turn();
 	say_destroyed();
 	expect("gone; ");
@@ -460,11 +465,11 @@ static void a_window_that_stays_closed_ends_the_connection(void **state)
 	attach(1);
 	expect("attached 1; ");
 	netlink_sessions_retime(sessions, 1, &timers);
-	netlink_sessions_check_window(sessions, 1, 7200000); /* most of that before this login */
+	netlink_sessions_check_window(sessions, 1, 7200000); /* mostly before this login */
 	expect("");
 	timers.command_timeout_ms = 1;
 	netlink_sessions_retime(sessions, 1, &timers);
-	kernel.busy = 1; /* what is on its way has a clock of its own */
+	kernel.busy = 1; /* commands in flight have their own timeout */
 	netlink_sessions_check_window(sessions, 1, 7200000);
 	expect("");
 	kernel.busy = 0;

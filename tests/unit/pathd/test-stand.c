@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Real time, and how a thread that does not rest loses it. */
+/* Tests real-time scheduling, and the demotion of a thread that never sleeps. */
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -15,7 +15,7 @@
 #include "stand.h"
 #include "state/turn.h"
 
-#define SPIN_MS 5000 /* at most */
+#define SPIN_MS 5000 /* upper limit for the busy loop */
 
 static uint64_t computed_ms(void)
 {
@@ -36,7 +36,7 @@ static void restless_thread_leaves_real_time_until_it_rests(void **state)
 	}
 	assert_int_equal(getrlimit(RLIMIT_RTTIME, &limit), 0);
 	assert_in_range(limit.rlim_cur, 1000000, 10000000);
-	limit.rlim_cur = 50000; /* not so long in a test */
+	limit.rlim_cur = 50000; /* shortened for the test */
 	assert_int_equal(setrlimit(RLIMIT_RTTIME, &limit), 0);
 	while (sched_getscheduler(0) == SCHED_RR && computed_ms() < SPIN_MS)
 		;

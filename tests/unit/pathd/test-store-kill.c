@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * kill -9 at any moment loses nothing that was acknowledged: a child submits changes from its loop
- * and writes the number of each acknowledged one to a pipe; it is killed in the middle; what came
- * through the pipe must be in the database, which must open and hold whole submissions only.
+ * Tests that kill -9 at any moment loses no acknowledged change. A child process submits changes
+ * from its event loop and writes the number of each acknowledged one to a pipe until it is killed.
+ * The database must then open, contain every number from the pipe, and hold no partial submission.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -23,7 +23,7 @@
 #include "state/store.h"
 
 #define ROUNDS 25
-#define UNDER_WAY 8 /* submissions not yet acknowledged, at most */
+#define UNDER_WAY 8 /* maximum number of unacknowledged submissions */
 
 struct child {
 	struct store *store;
@@ -47,7 +47,7 @@ static void on_done(void *owner, int code, const struct fault *fault)
 	submit_next(child);
 }
 
-/* Each number is three records, so that half a submission would show. */
+/* Each submission has three records, so that a partial one can be detected. */
 static void submit_next(struct child *child)
 {
 	const uint32_t number = ++child->next;
@@ -81,7 +81,7 @@ static void run_child(const char *state_dir, uint32_t stored, int pipe)
 	_exit(5);
 }
 
-/* How many numbers the database holds; all below are there, each whole. */
+/* Returns the number of stored submissions, and asserts that they are consecutive and complete. */
 static uint32_t check_database(const char *state_dir)
 {
 	struct store *store = NULL;
@@ -123,7 +123,10 @@ static uint32_t kill_one(const char *state_dir, uint32_t stored, unsigned int ro
 		run_child(state_dir, stored, ends[1]);
 	}
 	close(ends[1]);
-	/* After some acknowledgements, and then somewhere in the next one. */
+	/*
+	 * Wait for a few acknowledgements, then kill the child at a varying point in the next
+	 * commit.
+	 */
 	for (unsigned int i = 0; i < 1 + round % 7; i++) {
 		assert_int_equal(read(ends[0], &number, sizeof(number)), sizeof(number));
 		acknowledged = number;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* What the state database keeps, refuses and survives, short of being killed (test-store-kill.c). */
+/*
+ * Tests for the state database: persistence, validation and recovery. test-store-kill.c covers
+ * SIGKILL.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -89,7 +92,7 @@ static void apply(struct world *world, const struct store_change *change)
 		fail_msg("%s", fault.text);
 }
 
-/* A value in every field, all different. */
+/* Every field has a distinct value. */
 static const struct store_options some_options = {
 	.values = {
 		.given = 0x61b,
@@ -257,7 +260,7 @@ static void putting_again_replaces_and_keeps_the_place(void **state)
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.map_count, 1);
 	assert_int_equal(image.maps[0].specified, 0);
-	assert_int_equal(image.path_count, 1); /* not lost with its map's replacement */
+	assert_int_equal(image.path_count, 1); /* survives the replacement of its map */
 	assert_int_equal(image.paths[0].role, POLICY_ROLE_PRIMARY);
 	assert_int_equal(image.chap_memory[0].algorithm, ISCSI_CHAP_SHA1);
 	assert_int_equal(image.map_target_count, 1);
@@ -305,13 +308,13 @@ static void removing(void **state)
 	assert_int_equal(store_apply(world->store, removals, ARRAY_SIZE(removals), NULL), 0);
 	image = load(world);
 	assert_int_equal(image.portal_count, 0);
-	assert_int_equal(image.discovered_count, 0); /* with its portal */
+	assert_int_equal(image.discovered_count, 0); /* removed with its portal */
 	assert_int_equal(image.target_count, 0);
 	assert_int_equal(image.target_portal_count, 0);
 	assert_int_equal(image.login_count, 0);
 	assert_int_equal(image.path_count, 0);
 	assert_int_equal(image.unit_count, 0);
-	assert_int_equal(image.map_count, 1); /* its name, and the ISID, stay for ever */
+	assert_int_equal(image.map_count, 1); /* map names and ISIDs are kept permanently */
 	assert_int_equal(image.isid_count, 1);
 	assert_int_equal(image.reservation_count, 1); /* a fenced node stays fenced */
 	store_image_free(&image);
@@ -345,7 +348,7 @@ static void an_isid_never_changes(void **state)
 	struct fault fault = { 0 };
 
 	apply(world, &change);
-	apply(world, &change); /* the acknowledgement may have been lost */
+	apply(world, &change); /* a retry after a lost acknowledgement succeeds */
 	change.isid.isid.bytes[5] = 1;
 	assert_int_equal(store_apply(world->store, &change, 1, &fault), -EEXIST);
 	change.isid = first;
@@ -413,7 +416,7 @@ static void expect_refusal(struct world *world, int code)
 	assert_null(store);
 }
 
-/* What a pathd before reservations left behind: all later versions undone. */
+/* Reverts all later schema steps to get a database from before reservation support. */
 static void version_1_is_upgraded(void **state)
 {
 	struct world *world = *state;
@@ -553,7 +556,7 @@ static void a_reservation_nobody_wrote_is_refused(void **state)
 	assert_int_equal(image.reservation_count, 0);
 }
 
-/* ---- damage, and ways out ---- */
+/* ---- corruption and recovery ---- */
 
 static void restart_changed(struct world *world, const char *sql)
 {
@@ -586,7 +589,10 @@ static void a_damaged_cache_is_learnt_anew(void **state)
 	store_image_free(&image);
 }
 
-/* The copy is for a damaged one: who goes back to it for a disk that fails to read loses what is newer. */
+/*
+ * The backup is meant for a corrupt database. Restoring it after a mere read error would lose newer
+ * changes.
+ */
 static void what_cannot_be_read_is_not_called_damaged(void **state)
 {
 	struct world *world = *state;
@@ -604,7 +610,7 @@ static void what_cannot_be_read_is_not_called_damaged(void **state)
 	assert_int_equal(store_open(world->state_dir, &world->store, &fault), -EIO);
 }
 
-/* The host stands in a row and in an index; they differ when one of them is damaged. */
+/* @host is stored in both a table row and an index. Corrupts one of them so that they differ. */
 static void damage_one_of_two(const struct world *world, const char *host)
 {
 	char content[65536 * 4];
@@ -668,7 +674,7 @@ static void the_copy_is_the_way_out(void **state)
 	restart_changed(world, "UPDATE maps SET failback = 2");
 	assert_int_equal(store_load(world->store, &image, &fault), -EUCLEAN);
 	copy(world);
-	assert_int_equal(access(fresh, F_OK), -1); /* what could not become a copy takes no room */
+	assert_int_equal(access(fresh, F_OK), -1); /* the failed backup leaves no temporary file */
 	store_close(world->store);
 	world->store = NULL;
 	store_copy_hint(world->state_dir, hint, sizeof(hint));
@@ -679,12 +685,12 @@ static void the_copy_is_the_way_out(void **state)
 	image = load(world);
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.maps[0].failback, POLICY_FAILBACK_MANUAL);
-	/* Others may have fenced this node since. */
+	/* Other nodes may have fenced this node since the backup. */
 	assert_int_equal(image.reservations[0].record.intent, DSM_RESERVATION_FENCED);
 	store_image_free(&image);
 }
 
-/* A file system that was not ended in order leaves an empty file, a restore that was cut short none. */
+/* An unclean shutdown can leave an empty file, and an interrupted restore can leave no file. */
 static void a_database_that_vanished_is_not_begun_anew(void **state)
 {
 	struct world *world = *state;
@@ -723,7 +729,7 @@ static void restart_on(struct world *world, const char *id, const char *host)
 		fail_msg("%s", fault.text);
 }
 
-/* Two hosts with the same ISIDs and name would end each other's sessions for ever. */
+/* Two hosts with the same initiator name and ISIDs would keep reinstating each other's sessions. */
 static void a_folder_of_another_machine_gets_new_isids(void **state)
 {
 	struct world *world = *state;
@@ -742,7 +748,7 @@ static void a_folder_of_another_machine_gets_new_isids(void **state)
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.map_count, 1);
 	store_image_free(&image);
-	restart_on(world, "id-2", "11223344"); /* it is this machine's now */
+	restart_on(world, "id-2", "11223344"); /* it now belongs to this host */
 	assert_false(store_was_copied(world->store));
 	restart_on(world, "id-3", "");
 	assert_true(store_was_copied(world->store));
@@ -779,7 +785,7 @@ static void a_folder_of_another_machine_has_no_keys(void **state)
 	assert_int_equal(on_machine(world, "id-6", DSM_RESERVATION_IN).old_key, 0);
 }
 
-/* Else the sessions of before would stay at the target, and nobody would wait for their writes. */
+/* Otherwise the old sessions would remain on the target, and pathd would not drain their writes. */
 static void a_machine_with_a_new_id_keeps_its_isids(void **state)
 {
 	struct world *world = *state;
@@ -805,7 +811,10 @@ static void lose_folder(const struct world *world)
 	assert_int_equal(system(command), 0);
 }
 
-/* It has no id, and another host name each time; its folder is a volume that stays. */
+/*
+ * The container has no machine ID and a new host name on each start. Its state directory is a
+ * persistent volume.
+ */
 static void a_container_that_is_made_anew_asks_about_its_writes(void **state)
 {
 	const struct store_change open = {
@@ -828,7 +837,7 @@ static void a_container_that_is_made_anew_asks_about_its_writes(void **state)
 	store_image_free(&image);
 }
 
-/* A node without a disk begins anew each time. */
+/* A diskless host starts with an empty state directory on every boot. */
 static void a_lost_folder_costs_no_isid(void **state)
 {
 	struct world *world = *state;
@@ -855,11 +864,11 @@ static void a_forgotten_map_takes_all_of_it_along(void **state)
 	apply(world, &removal);
 	image = load(world);
 	assert_int_equal(image.map_count + image.path_count + image.map_target_count, 0);
-	assert_int_equal(image.reservation_count, 1); /* goes by its own order */
+	assert_int_equal(image.reservation_count, 1); /* needs its own removal request */
 	store_image_free(&image);
 }
 
-/* ---- from the loop ---- */
+/* ---- asynchronous submissions ---- */
 
 #define SUBMISSIONS 100
 
@@ -910,7 +919,7 @@ static void submissions_fail_alone_and_keep_their_order(void **state)
 	store_image_free(&image);
 }
 
-/* A full disk, made by a limit on the size of files. */
+/* RLIMIT_FSIZE simulates a full disk. */
 static void a_full_disk_is_told_and_gets_over(void **state)
 {
 	struct world *world = *state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which maps a folder is on, on a machine made of files. */
+/* Tests finding the maps that a directory is stored on, using a fake root directory. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,10 @@
 #include "base/array.h"
 #include "state/system-maps.h"
 
-/* dm-0 to dm-2 are maps; dm-3 is a partition of the first, md0 a mirror of the others, dm-4 a volume on md0p1. */
+/*
+ * dm-0 to dm-2 are maps. dm-3 is a partition of dm-0, md0 mirrors dm-1 and dm-2, and dm-4 is an LVM
+ * volume on md0p1.
+ */
 static const char devices[] =
 	"mkdir -p proc/self dev/mapper sys/dev/block sys/class/block && cd sys/class/block && "
 	"device() { mkdir -p $1/slaves $1/dm; echo $3 >$1/dm/uuid; ln -s ../../class/block/$1 ../../dev/block/$2; "
@@ -52,7 +55,7 @@ static void check_row(void **state)
 		 row->mounts);
 	assert_int_equal(system(command), 0);
 	system_maps_add(folder, "/var/lib/pathd", &maps);
-	system_maps_add(folder, "/var/lib", &maps); /* the same ones */
+	system_maps_add(folder, "/var/lib", &maps); /* must not add duplicates */
 	snprintf(command, sizeof(command), "rm -rf %s", folder);
 	assert_int_equal(system(command), 0);
 	for (size_t i = 0; i < maps.count; i++)

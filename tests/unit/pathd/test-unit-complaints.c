@@ -46,7 +46,7 @@ static void it_is_new_once(void **state)
 	assert_false(unit_complaint_hear(&hearing, 6, 1001));
 }
 
-/* Who has stopped writing does not know whether there is space again. */
+/* Without a successful write, pathd cannot know whether the LUN has free space again. */
 static void a_full_unit_is_full_until_writes_go_well(void **state)
 {
 	struct unit_hearing hearing = { 0 };
@@ -58,7 +58,7 @@ static void a_full_unit_is_full_until_writes_go_well(void **state)
 	assert_true(unit_complaint_hear(&hearing, 7, 12000));
 }
 
-/* Else a unit that takes some writes and refuses others would be told every 10 s. */
+/* Otherwise a LUN that accepts some writes and rejects others would raise an alert every 10 s. */
 static void what_comes_back_stands_for_longer(void **state)
 {
 	struct unit_hearing hearing = { 0 };

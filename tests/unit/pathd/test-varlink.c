@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The bytes of Varlink, interface descriptions, and calls checked against them. */
+/* Tests for Varlink framing, interface description parsing, and parameter validation. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -83,7 +83,7 @@ struct call_row {
 	const char *name;
 	const char *text;
 	int result;
-	const char *says; /* part of the fault */
+	const char *says; /* substring of the error message */
 };
 
 static const struct call_row call_rows[] = {
@@ -212,7 +212,7 @@ static void the_read_mark_is_found(void **state)
 	idl_free(idl);
 }
 
-/* ---- checks ---- */
+/* ---- parameter validation ---- */
 
 static const char check_text[] =
 	"interface a.b\n"
@@ -223,7 +223,7 @@ static const char check_text[] =
 struct check_row {
 	const char *name;
 	const char *parameters; /* NULL: none */
-	const char *parameter;  /* complained about; NULL: fits */
+	const char *parameter;  /* the invalid parameter; NULL: all are valid */
 	const char *allowed;
 };
 

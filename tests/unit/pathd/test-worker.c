@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The pass of the engine's I/O thread. */
+/* Tests for the engine's I/O thread: event ordering, notifications and memory limits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,7 @@
 
 static struct worker worker;
 
-/** Many descriptors that are ready at once, and a timer that is due by then. */
+/** Many descriptors that become ready together, and a timer that is already due. */
 static struct crowd {
 	struct message message;
 	struct watch watches[600];
@@ -74,7 +74,9 @@ static void all_that_is_ready_is_read_before_timers_fire(void **state)
 	assert_int_equal(crowd.seen_before_timer, ARRAY_SIZE(crowd.watches));
 }
 
-/* Each hold costs all units of the target some milliseconds, and what is on its way starts again. */
+/*
+ * Each revalidation pauses all LUNs of the target for some milliseconds and restarts in-flight I/O.
+ */
 static void a_unit_that_repeats_itself_is_not_heard_each_time(void **state)
 {
 	struct link_unrest unrest = { 0 };
@@ -84,12 +86,12 @@ static void a_unit_that_repeats_itself_is_not_heard_each_time(void **state)
 		holds += unrest_allows(&unrest, now_ms);
 	assert_in_range(holds, 8 + 19, 8 + 20);
 	assert_true(unrest.due);
-	/* A volume that is mapped every second is always heard at once. */
+	/* One LUN change per second is never delayed. */
 	for (uint64_t now_ms = 1020000; now_ms < 1080000; now_ms += 1000)
 		assert_true(unrest_allows(&unrest, now_ms));
 }
 
-/* ---- what the loop is told ---- */
+/* ---- notifications to the main event loop ---- */
 
 static struct told {
 	unsigned int asyncs, drops, doubts, clients;
@@ -116,7 +118,9 @@ static void on_clients(void *owner, uint32_t map_id, uint32_t clients)
 	told.last_clients = clients;
 }
 
-/* The loop may be held up for long: what others repeat meanwhile must not fill the memory. */
+/*
+ * The main loop may be blocked for a long time. Repeated events must not exhaust memory meanwhile.
+ */
 static void what_repeats_itself_is_told_a_few_times(void **state)
 {
 	static const struct plane_events events = {
@@ -177,10 +181,10 @@ static void buffers_that_are_kept_go_before_others_lack_memory(void **state)
 	assert_int_equal(buffers.kept_bytes, 0);
 }
 
-/** A client without an I/O thread: what it asks for stays on its way. */
+/** An NBD client without an I/O thread, so its requests stay in flight. */
 struct customer {
 	struct nbd_client client;
-	int end; /* the client's own */
+	int end; /* the client's end of the socket pair */
 };
 
 static void open_shop(void)
@@ -266,7 +270,7 @@ static bool is_answered(const struct customer *customer)
 	return read(customer->end, answer, sizeof(answer)) > 0;
 }
 
-/* Its next request waits for an answer to one of the others, and for memory. */
+/* The client's next request needs both memory and the completion of one of its earlier requests. */
 static void who_has_too_many_requests_is_not_woken_by_memory(void **state)
 {
 	struct buffers *buffers = &worker.memory.buffers;
@@ -276,7 +280,7 @@ static void who_has_too_many_requests_is_not_woken_by_memory(void **state)
 
 	open_shop();
 	open_map(&map);
-	map.removed = true; /* what is asked for is answered at once */
+	map.removed = true; /* requests complete immediately */
 	enter(&customer, &map);
 	customer.client.requests = CLIENT_REQUESTS_MAX;
 	for (size_t i = 0; i < ARRAY_SIZE(of_others); i++)
@@ -285,7 +289,7 @@ static void who_has_too_many_requests_is_not_woken_by_memory(void **state)
 	assert_true(customer.client.paused);
 	for (size_t i = 0; i < ARRAY_SIZE(of_others); i++)
 		buffer_put(buffers, of_others[i], NBD_PAYLOAD_MAX);
-	assert_false(clients_feed(&worker)); /* it would be asked for ever */
+	assert_false(clients_feed(&worker)); /* true would cause an endless loop */
 	assert_false(is_answered(&customer));
 
 	customer.client.requests--;
@@ -296,7 +300,7 @@ static void who_has_too_many_requests_is_not_woken_by_memory(void **state)
 	close_shop();
 }
 
-/* An array that is away for long has many clients, and other arrays have some, too. */
+/* Many clients of an array with a long outage must not starve the clients of other arrays. */
 static void who_has_no_path_leaves_memory_to_others(void **state)
 {
 	struct customer stranded[40], other;
@@ -322,7 +326,7 @@ static void who_has_no_path_leaves_memory_to_others(void **state)
 		assert_int_equal(other.client.requests, requests);
 	}
 
-	/* Those who wait hear of a path, though no memory came back. */
+	/* Waiting clients resume when a path recovers, even though no memory was freed. */
 	for (size_t i = 0; i < ARRAY_SIZE(stranded); i++)
 		served -= stranded[i].client.requests;
 	map_feed(&worker, &lost);

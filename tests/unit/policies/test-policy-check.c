@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which settings of a policy are refused, and with what sentence. Paths are 1, 2, 3, called 1:0 and so on. */
+/*
+ * Validation of per-path policy settings, and its error messages. Paths 1, 2 and 3 are named 1:0,
+ * 2:0 and 3:0.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +31,7 @@ struct row {
 	enum policy_access access[3];
 	size_t count;
 	struct policy_path_setting settings[4];
-	const char *text; /* NULL: allowed */
+	const char *text; /* expected error; NULL: accepted */
 };
 
 static const struct row rows[] = {

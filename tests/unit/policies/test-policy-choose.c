@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Which path of a group each I/O takes, and the names of policies. */
+/* Path selection within a group for each I/O, and lookup of policies by name. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 #define PATHS 3
 #define MIB (1024 * 1024)
 
-/* What is so before the I/O, and what it must choose. */
+/* The load before an I/O, and the path that the policy must choose. */
 struct step {
 	uint32_t inflight[PATHS];
 	uint64_t bytes[PATHS];
@@ -127,7 +127,7 @@ static void check_row(void **state)
 	}
 }
 
-/* A path of another number at the remembered place is another path. */
+/* A different path ID at the remembered index is a different path. */
 static void least_blocks_knows_paths_by_number(void **state)
 {
 	const struct policy_ops *policy = policy_find("least-blocks");
@@ -173,7 +173,7 @@ static void policies_are_found(void **state)
 	assert_string_equal(policy_default()->name, "least-queue-depth");
 }
 
-/* Who has one path in each group has nothing to select. */
+/* The selector does not matter for policies with one path per group. */
 static void policies_name_a_selector(void **state)
 {
 	static const char *const selectors[][2] = {

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Into which group each path goes. Paths are written as words: access O optimized, N
- * non-optimized, S standby, U unavailable; then p primary, s standby (the administrator's),
- * * preferred, t preferred by the target, i carried I/O before, x not usable, a digit: weight,
- * ! weight never. Groups: a digit, or - for none.
+ * Assignment of paths to priority groups. Each path is written as one word:
+ * - ALUA state: O optimized, N non-optimized, S standby, U unavailable
+ * - administrator's settings: p primary, s standby, * preferred, a digit for the weight, ! for the
+ *   weight "never"
+ * - other flags: t preferred by the target, i currently in use, x not usable
+ *
+ * A group is written as a digit, or "-" for none.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -168,7 +171,7 @@ static void check_row(void **state)
 	assert_string_equal(text, row->groups);
 }
 
-/* The manager takes a plan of 64 paths on its stack. */
+/* The manager keeps a plan for up to 64 paths on its stack. */
 static void takes_the_most_paths(void **state)
 {
 	static const struct policy_path path = { .usable = true };

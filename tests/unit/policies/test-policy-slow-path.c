@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Two paths, one of them 30 ms slower, and a client that always has as many I/Os on their way: what
- * part of the I/O of two good paths a policy keeps. In virtual time.
+ * Throughput of a policy if one of two paths is 30 ms slower, relative to two fast paths. The
+ * client keeps a constant queue depth. Runs in virtual time.
  */
 #include <setjmp.h>
 #include <stdarg.h>
