@@ -11,8 +11,8 @@
 #define COMMANDS_MAX 64        /* pathd's limit */
 #define READY_TIMEOUT_MS 30000 /* pathd's limit on retrying BUSY and "becoming ready" */
 #define TRANSITION_POLL_MS 2000
-#define UNHEARD_MS 1000        /* delay before retrying an undelivered command */
-#define BLOCK_BYTES_USUAL 512
+#define UNDELIVERED_RETRY_MS 1000        /* delay before retrying an undelivered command */
+#define BLOCK_BYTES_DEFAULT 512
 
 /* The first two steps prepare. Any one of the remaining steps confirms the drain. */
 enum { DRAIN, IDENTIFY, READ_16, READ_10, SYNCHRONIZE, STEPS };
@@ -30,7 +30,7 @@ void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes)
 	memset(barrier, 0, sizeof(*barrier));
 	barrier->block_bytes = block_bytes > 0 && block_bytes <= DSM_BARRIER_DATA_MAX
 				       ? block_bytes
-				       : BLOCK_BYTES_USUAL;
+				       : BLOCK_BYTES_DEFAULT;
 }
 
 static int send_command(struct dsm_barrier *barrier, struct fault *fault)
@@ -98,7 +98,7 @@ static int prepare(struct dsm_barrier *barrier, const struct dsm_probe_event *ev
 }
 
 /* MEDIUM ERROR means that the read was executed, so all older commands have finished. */
-static bool carried_out(const struct dsm_outcome *outcome)
+static bool was_executed(const struct dsm_outcome *outcome)
 {
 	return outcome->transport == DSM_TRANSPORT_DELIVERED &&
 	       outcome->status == SCSI_CHECK_CONDITION && outcome->sense.valid &&
@@ -109,17 +109,17 @@ static bool carried_out(const struct dsm_outcome *outcome)
  * A command that did not reach the LUN, for example because the target rejected the PDU, implies
  * nothing about older writes. If the connection has closed, the caller cancels the drain itself.
  */
-static bool unheard(const struct dsm_outcome *outcome)
+static bool is_undelivered(const struct dsm_outcome *outcome)
 {
 	return outcome->transport != DSM_TRANSPORT_DELIVERED;
 }
 
 /* During a controller failover, old writes may still be running. Retry when it has finished. */
-static bool in_transition(const struct dsm_barrier *barrier, const struct probe_judgement *judgement,
+static bool in_transition(const struct dsm_barrier *barrier, const struct probe_command_result *result,
 			  uint64_t now_ms)
 {
-	return judgement->answer == PROBE_ANSWER_GHOST &&
-	       judgement->state == DSM_ALUA_TRANSITIONING &&
+	return result->answer == PROBE_STATUS_INACTIVE &&
+	       result->state == DSM_ALUA_TRANSITIONING &&
 	       now_ms < barrier->series.begun_ms + DSM_TRANSITION_MS;
 }
 
@@ -129,38 +129,38 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 	const uint64_t deadline_ms = barrier->series.begun_ms + READY_TIMEOUT_MS;
 	const bool prepares = barrier->step <= IDENTIFY;
 	uint32_t events = 0;
-	struct probe_judgement judgement;
+	struct probe_command_result result;
 
-	if (!prepares && carried_out(&event->outcome))
+	if (!prepares && was_executed(&event->outcome))
 		return DSM_PROBE_DONE;
-	if (unheard(&event->outcome) && event->now_ms < deadline_ms)
-		return series_sleep(&barrier->series, event->now_ms + UNHEARD_MS);
-	judgement = probe_judge(event, deadline_ms, &barrier->attempts, &events);
-	if (judgement.answer == PROBE_ANSWER_GOOD)
+	if (is_undelivered(&event->outcome) && event->now_ms < deadline_ms)
+		return series_sleep(&barrier->series, event->now_ms + UNDELIVERED_RETRY_MS);
+	result = probe_classify(event, deadline_ms, &barrier->attempts, &events);
+	if (result.answer == PROBE_STATUS_GOOD)
 		return prepares ? prepare(barrier, event, fault) : DSM_PROBE_DONE;
-	if (judgement.answer == PROBE_ANSWER_AGAIN)
-		return judgement.at_ms <= event->now_ms ? send_command(barrier, fault)
-							: series_sleep(&barrier->series, judgement.at_ms);
-	if (in_transition(barrier, &judgement, event->now_ms))
+	if (result.answer == PROBE_STATUS_RETRY)
+		return result.at_ms <= event->now_ms ? send_command(barrier, fault)
+							: series_sleep(&barrier->series, result.at_ms);
+	if (in_transition(barrier, &result, event->now_ms))
 		return series_sleep(&barrier->series, event->now_ms + TRANSITION_POLL_MS);
-	if (event->outcome.transport != DSM_TRANSPORT_DELIVERED || judgement.error == -ENODEV ||
+	if (event->outcome.transport != DSM_TRANSPORT_DELIVERED || result.error == -ENODEV ||
 	    barrier->step == SYNCHRONIZE)
-		return probe_fault(&judgement, &event->outcome, step_names[barrier->step], fault);
+		return probe_fault(&result, &event->outcome, step_names[barrier->step], fault);
 	if (prepares)
 		return prepare(barrier, event, fault);
 	/* An old LUN may support only READ (10). If reads are denied, a flush may be allowed. */
 	return go_to(barrier,
-		     judgement.answer == PROBE_ANSWER_REFUSED ? barrier->step + 1 : SYNCHRONIZE, fault);
+		     result.answer == PROBE_STATUS_REFUSED ? barrier->step + 1 : SYNCHRONIZE, fault);
 }
 
 int dsm_barrier_handle(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		       struct fault *fault)
 {
-	int action = series_take(&barrier->series, event);
+	int action = series_on_event(&barrier->series, event);
 
 	if (action == DSM_PROBE_SEND)
 		action = send_command(barrier, fault);
 	else if (action == DSM_PROBE_DONE)
 		action = on_result(barrier, event, fault);
-	return series_end(&barrier->series, action);
+	return series_on_action(&barrier->series, action);
 }

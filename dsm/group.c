@@ -6,7 +6,7 @@
 
 #include "pathd/dsm-group.h"
 
-static bool begins(const char *text, const char *prefix)
+static bool has_prefix(const char *text, const char *prefix)
 {
 	return strncasecmp(text, prefix, strlen(prefix)) == 0;
 }
@@ -14,7 +14,7 @@ static bool begins(const char *text, const char *prefix)
 static bool matches(const struct dsm_claim_rule *rule, const struct dsm_product *product,
 		    const char *transport)
 {
-	return begins(product->vendor, rule->vendor) && begins(product->product, rule->product) &&
+	return has_prefix(product->vendor, rule->vendor) && has_prefix(product->product, rule->product) &&
 	       (!rule->transport[0] || strcasecmp(rule->transport, transport) == 0);
 }
 
@@ -24,7 +24,7 @@ static unsigned int specificity(const struct dsm_claim_rule *rule)
 	       (rule->transport[0] ? 1U : 0U);
 }
 
-struct dsm_claim dsm_claim_unit(const struct dsm_claim_rule *rules, size_t count,
+struct dsm_claim dsm_claim_lun(const struct dsm_claim_rule *rules, size_t count,
 				const struct dsm_product *product, const char *transport)
 {
 	struct dsm_claim claim = { 0 };
@@ -42,26 +42,26 @@ struct dsm_claim dsm_claim_unit(const struct dsm_claim_rule *rules, size_t count
 	return claim;
 }
 
-static int check_fit(const struct dsm_unit *map, const struct dsm_unit *candidate,
+static int check_fit(const struct dsm_lun *map, const struct dsm_lun *candidate,
 		     struct fault *fault)
 {
-	const uint32_t changes = dsm_unit_compare(map, candidate);
+	const uint32_t changes = dsm_lun_compare(map, candidate);
 
-	if (changes & DSM_UNIT_BLOCK_SIZE)
+	if (changes & DSM_LUN_BLOCK_SIZE)
 		return fault_set(fault, -EMEDIUMTYPE, "block size is %u bytes, the map's is %u",
 				 candidate->geometry.block_bytes, map->geometry.block_bytes);
-	if (changes & DSM_UNIT_PRODUCT)
+	if (changes & DSM_LUN_PRODUCT)
 		return fault_set(fault, -EMEDIUMTYPE, "unit is a %s %s, the map's is a %s %s",
 				 candidate->product.vendor, candidate->product.product,
 				 map->product.vendor, map->product.product);
-	if (changes & DSM_UNIT_CAPACITY)
+	if (changes & DSM_LUN_CAPACITY)
 		return fault_set(fault, -EFBIG, "unit has %llu blocks, the map has %llu",
 				 (unsigned long long)candidate->geometry.capacity_blocks,
 				 (unsigned long long)map->geometry.capacity_blocks);
 	return 0;
 }
 
-enum dsm_join dsm_group_join(const struct dsm_unit *map, const struct dsm_unit *candidate,
+enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *candidate,
 			     bool allow_weak_id, struct fault *fault)
 {
 	enum dsm_identity_reason reason;
@@ -83,7 +83,7 @@ enum dsm_join dsm_group_join(const struct dsm_unit *map, const struct dsm_unit *
 	return check_fit(map, candidate, fault) < 0 ? DSM_JOIN_REFUSED : DSM_JOIN_MEMBER;
 }
 
-enum dsm_join dsm_group_join_elsewhere(const struct dsm_unit *map, const struct dsm_unit *candidate,
+enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct dsm_lun *candidate,
 				       struct fault *fault)
 {
 	struct fault unused;
@@ -95,11 +95,11 @@ enum dsm_join dsm_group_join_elsewhere(const struct dsm_unit *map, const struct 
 	 */
 	if (map->identity.worldwide || candidate->identity.worldwide)
 		return DSM_JOIN_OTHER;
-	return dsm_group_join(map, candidate, true, &unused) == DSM_JOIN_MEMBER ? DSM_JOIN_LOOKALIKE
+	return dsm_group_join(map, candidate, true, &unused) == DSM_JOIN_MEMBER ? DSM_JOIN_DUPLICATE_WWID
 										: DSM_JOIN_OTHER;
 }
 
-int dsm_group_found(const struct dsm_unit *unit, struct fault *fault)
+int dsm_group_check_new_map(const struct dsm_lun *unit, struct fault *fault)
 {
 	if (unit->identity.wwid[0])
 		return 0;

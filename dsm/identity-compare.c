@@ -67,9 +67,9 @@ static void compare_one_way(const struct dsm_identity *a, const struct dsm_ident
 	}
 }
 
-enum verdict_of_serials { SERIALS_UNKNOWN, SERIALS_EQUAL, SERIALS_DIFFER };
+enum serial_match { SERIALS_UNKNOWN, SERIALS_EQUAL, SERIALS_DIFFER };
 
-static enum verdict_of_serials compare_serials(const struct dsm_identity *a,
+static enum serial_match compare_serials(const struct dsm_identity *a,
 					       const struct dsm_identity *b)
 {
 	if (!a->serial[0] || !b->serial[0])
@@ -79,7 +79,7 @@ static enum verdict_of_serials compare_serials(const struct dsm_identity *a,
 
 /* No strong designator matches, so the weak designators and serial numbers decide. */
 static enum dsm_identity_match compare_weak(const struct tally *tally,
-					    enum verdict_of_serials serials, bool allow_weak,
+					    enum serial_match serials, bool allow_weak,
 					    enum dsm_identity_reason *reason)
 {
 	if (tally->differ || serials == SERIALS_DIFFER)
@@ -96,7 +96,7 @@ enum dsm_identity_match dsm_identity_compare(const struct dsm_identity *a,
 					     const struct dsm_identity *b, bool allow_weak,
 					     enum dsm_identity_reason *reason)
 {
-	const enum verdict_of_serials serials = compare_serials(a, b);
+	const enum serial_match serials = compare_serials(a, b);
 	enum dsm_identity_reason unused;
 	struct tally tally = { 0 };
 

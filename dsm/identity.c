@@ -108,7 +108,7 @@ bool dsm_designator_strong(const struct dsm_identity *identity,
 /* ---- global uniqueness ---- */
 
 #define DIGITS_MAX 32
-#define COMPANY_DIGITS 6
+#define OUI_DIGITS 6
 
 /* Parse hexadecimal digits, as in "naa.6001405…". Returns their number, or 0 if invalid. */
 static size_t read_digits(const uint8_t *text, size_t length, uint8_t digits[DIGITS_MAX])
@@ -137,15 +137,15 @@ static size_t split_digits(const uint8_t *bytes, size_t length, uint8_t digits[D
 /*
  * The IEEE assigns the OUI and the vendor the rest. Unconfigured targets leave one of them blank.
  */
-static bool is_registered(const uint8_t *digits, size_t count, size_t company, size_t first)
+static bool is_registered(const uint8_t *digits, size_t count, size_t oui, size_t first)
 {
-	const size_t behind = company + COMPANY_DIGITS;
+	const size_t after_oui = oui + OUI_DIGITS;
 
-	if (count <= behind || all_of(digits + company, COMPANY_DIGITS, 0x0) ||
-	    all_of(digits + company, COMPANY_DIGITS, 0xf))
+	if (count <= after_oui || all_of(digits + oui, OUI_DIGITS, 0x0) ||
+	    all_of(digits + oui, OUI_DIGITS, 0xf))
 		return false;
-	return !all_of(digits + first, company - first, 0x0) ||
-	       !all_of(digits + behind, count - behind, 0x0);
+	return !all_of(digits + first, oui - first, 0x0) ||
+	       !all_of(digits + after_oui, count - after_oui, 0x0);
 }
 
 static bool is_registered_naa(const uint8_t *digits, size_t count)
@@ -259,7 +259,7 @@ static void decode_serial(const uint8_t *page, size_t length, struct dsm_identit
 }
 
 /* The strongest identifier decides. add() may already have set ->weakness to BLANK. */
-static enum dsm_identity_weakness weigh(const struct dsm_identity *identity)
+static enum dsm_identity_weakness classify_weakness(const struct dsm_identity *identity)
 {
 	bool local = false;
 	bool t10 = false;
@@ -290,7 +290,7 @@ int dsm_identity_decode(const uint8_t *page_83, size_t page_83_length, const uin
 	memset(out, 0, sizeof(*out));
 	decode_page(page_83, page_83_length, out);
 	decode_serial(page_80, page_80_length, out);
-	out->weakness = weigh(out);
+	out->weakness = classify_weakness(out);
 	dsm_wwid_format(out, vendor, product);
 	return out->wwid[0] ? 0 : -ENODATA;
 }

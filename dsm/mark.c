@@ -8,40 +8,40 @@
 #include "pathd/reservation-key.h"
 #include "probe-judge.h"
 
-#define PATIENCE_MS 10000       /* pathd's limit on retrying BUSY and "becoming ready" */
+#define READY_TIMEOUT_MS 10000       /* pathd's limit on retrying BUSY and "becoming ready" */
 #define READ_TIMEOUT_MS 5000
 #define CHANGE_TIMEOUT_MS 20000 /* the reservation state machine's default */
-#define LOOKS_MAX 5             /* estimate: reads until the controllers have synchronized */
-#define LOOK_PAUSE_MS 200
+#define SEARCHES_MAX 5             /* estimate: reads until the controllers have synchronized */
+#define SEARCH_DELAY_MS 200
 #define REMOVALS_MAX 3
 
 enum {
-	LOOK,       /* READ KEYS on the known path */
-	LOOK_FRESH, /* READ KEYS on the new path */
-	OWN,        /* known path: is this node's key registered on its port? */
-	NAMES,      /* new path: does it report the same registration? */
+	KEYS_KNOWN,       /* READ KEYS on the known path */
+	KEYS_NEW, /* READ KEYS on the new path */
+	STATUS_KNOWN,        /* known path: is this node's key registered on its port? */
+	STATUS_NEW,      /* new path: does it report the same registration? */
 	REGISTER,
 	REPLACE,    /* replace a stale probe key on this nexus */
 	CONFIRM,    /* check whether an inconclusive REGISTER worked */
 	SWEEP,      /* preempt a stale probe key of an old session */
-	SEEK,       /* known path: is the probe key visible? */
+	SEARCH,       /* known path: is the probe key visible? */
 	REMOVE,
 	CHECK,      /* check that the probe key is gone */
 };
 
 static const char reading[] = "PERSISTENT RESERVE IN";
 
-void dsm_mark_init(struct dsm_mark *mark, const struct dsm_mark_config *config)
+void dsm_probe_key_init(struct dsm_probe_key *probe, const struct dsm_probe_key_config *config)
 {
-	memset(mark, 0, sizeof(*mark));
-	mark->config = *config;
+	memset(probe, 0, sizeof(*probe));
+	probe->config = *config;
 }
 
 /* ---- commands ---- */
 
-static void fill_read(struct dsm_mark *mark, uint32_t path_id, enum scsi_pr_in action)
+static void fill_read(struct dsm_probe_key *probe, uint32_t path_id, enum scsi_pr_in action)
 {
-	struct dsm_reservation_command *command = &mark->command;
+	struct dsm_reservation_command *command = &probe->command;
 
 	command->path_id = path_id;
 	command->cdb_length = (uint8_t)scsi_cdb_pr_in(command->cdb, action, SCSI_PR_IN_MAX);
@@ -50,16 +50,16 @@ static void fill_read(struct dsm_mark *mark, uint32_t path_id, enum scsi_pr_in a
 }
 
 /* PREEMPT needs a valid type, although the type matters only if a holder is preempted. */
-static void fill_change(struct dsm_mark *mark, enum scsi_pr_out action, uint64_t key,
+static void fill_change(struct dsm_probe_key *probe, enum scsi_pr_out action, uint64_t key,
 			uint64_t service_key)
 {
 	const struct scsi_pr_parameters parameters = { .key = key, .service_key = service_key };
-	struct dsm_reservation_command *command = &mark->command;
+	struct dsm_reservation_command *command = &probe->command;
 	const enum scsi_pr_type type = action == SCSI_PR_PREEMPT
 					       ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS
 					       : SCSI_PR_TYPE_NONE;
 
-	command->path_id = mark->config.fresh;
+	command->path_id = probe->config.fresh;
 	command->cdb_length =
 		(uint8_t)scsi_cdb_pr_out(command->cdb, action, type, SCSI_PR_OUT_BYTES);
 	scsi_pr_parameters_encode(command->data_out, &parameters);
@@ -67,44 +67,44 @@ static void fill_change(struct dsm_mark *mark, enum scsi_pr_out action, uint64_t
 	command->timeout_ms = CHANGE_TIMEOUT_MS;
 }
 
-static int send_command(struct dsm_mark *mark)
+static int send_command(struct dsm_probe_key *probe)
 {
-	mark->command = (struct dsm_reservation_command){ 0 };
-	switch (mark->step) {
-	case LOOK:
-	case SEEK:
-		fill_read(mark, mark->config.known, SCSI_PR_READ_KEYS);
+	probe->command = (struct dsm_reservation_command){ 0 };
+	switch (probe->step) {
+	case KEYS_KNOWN:
+	case SEARCH:
+		fill_read(probe, probe->config.known, SCSI_PR_READ_KEYS);
 		break;
-	case OWN:
-		fill_read(mark, mark->config.known, SCSI_PR_READ_FULL_STATUS);
+	case STATUS_KNOWN:
+		fill_read(probe, probe->config.known, SCSI_PR_READ_FULL_STATUS);
 		break;
-	case NAMES:
-		fill_read(mark, mark->config.fresh, SCSI_PR_READ_FULL_STATUS);
+	case STATUS_NEW:
+		fill_read(probe, probe->config.fresh, SCSI_PR_READ_FULL_STATUS);
 		break;
 	case REGISTER:
-		fill_change(mark, SCSI_PR_REGISTER, 0, mark->key);
+		fill_change(probe, SCSI_PR_REGISTER, 0, probe->key);
 		break;
 	case REPLACE:
-		fill_change(mark, SCSI_PR_REGISTER, mark->ghosts[mark->ghost], mark->key);
+		fill_change(probe, SCSI_PR_REGISTER, probe->stale_keys[probe->stale_index], probe->key);
 		break;
 	case SWEEP:
-		fill_change(mark, SCSI_PR_PREEMPT, mark->key, mark->ghosts[mark->ghost]);
+		fill_change(probe, SCSI_PR_PREEMPT, probe->key, probe->stale_keys[probe->stale_index]);
 		break;
 	case REMOVE:
-		fill_change(mark, SCSI_PR_REGISTER, mark->key, 0);
+		fill_change(probe, SCSI_PR_REGISTER, probe->key, 0);
 		break;
 	default:
-		fill_read(mark, mark->config.fresh, SCSI_PR_READ_KEYS);
+		fill_read(probe, probe->config.fresh, SCSI_PR_READ_KEYS);
 		break;
 	}
 	return DSM_PROBE_SEND;
 }
 
-static int go_to(struct dsm_mark *mark, uint8_t step)
+static int go_to(struct dsm_probe_key *probe, uint8_t step)
 {
-	mark->step = step;
-	memset(&mark->attempts, 0, sizeof(mark->attempts));
-	return send_command(mark);
+	probe->step = step;
+	memset(&probe->attempts, 0, sizeof(probe->attempts));
+	return send_command(probe);
 }
 
 /* ---- keys ---- */
@@ -113,35 +113,35 @@ static int go_to(struct dsm_mark *mark, uint8_t step)
 struct keys {
 	bool own;    /* this node's key is registered */
 	bool others; /* other keys exist, or the list is truncated */
-	bool marked; /* the probe key is registered */
+	bool has_probe_key; /* the probe key is registered */
 };
 
-static bool is_ghost(const struct dsm_mark *mark, uint64_t key)
+static bool is_stale_key(const struct dsm_probe_key *probe, uint64_t key)
 {
-	for (size_t i = 0; i < mark->ghost_count; i++)
-		if (mark->ghosts[i] == key)
+	for (size_t i = 0; i < probe->stale_key_count; i++)
+		if (probe->stale_keys[i] == key)
 			return true;
 	return false;
 }
 
 /* Remember a stale probe key. Returns false if there are too many. */
-static bool keep_ghost(struct dsm_mark *mark, uint64_t key)
+static bool add_stale_key(struct dsm_probe_key *probe, uint64_t key)
 {
-	if (is_ghost(mark, key))
+	if (is_stale_key(probe, key))
 		return true;
-	if (mark->ghost_count == DSM_MARK_GHOSTS_MAX)
+	if (probe->stale_key_count == DSM_PROBE_KEY_STALE_MAX)
 		return false;
-	mark->ghosts[mark->ghost_count++] = key;
+	probe->stale_keys[probe->stale_key_count++] = key;
 	return true;
 }
 
-static bool is_of_host(const struct dsm_mark *mark, uint64_t key)
+static bool is_own_probe_key(const struct dsm_probe_key *probe, uint64_t key)
 {
-	return reservation_key_is_mark(key) &&
-	       reservation_mark((uint32_t)(key >> 24), 0) == reservation_mark(mark->config.host, 0);
+	return reservation_key_is_probe(key) &&
+	       reservation_probe_key((uint32_t)(key >> 24), 0) == reservation_probe_key(probe->config.host, 0);
 }
 
-static int read_keys(struct dsm_mark *mark, const struct dsm_probe_event *event, struct keys *out,
+static int read_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct keys *out,
 		     struct fault *fault)
 {
 	struct scsi_pr_keys keys;
@@ -153,48 +153,48 @@ static int read_keys(struct dsm_mark *mark, const struct dsm_probe_event *event,
 	for (uint32_t i = 0; i < keys.count; i++) {
 		const uint64_t key = scsi_pr_key_at(event->data, i);
 
-		out->own |= mark->config.key != 0 && key == mark->config.key;
-		out->others |= key != mark->config.key && !reservation_key_is_mark(key);
-		out->marked |= key == mark->key;
-		if (mark->step <= LOOK_FRESH && is_of_host(mark, key))
-			out->others |= !keep_ghost(mark, key);
+		out->own |= probe->config.key != 0 && key == probe->config.key;
+		out->others |= key != probe->config.key && !reservation_key_is_probe(key);
+		out->has_probe_key |= key == probe->key;
+		if (probe->step <= KEYS_NEW && is_own_probe_key(probe, key))
+			out->others |= !add_stale_key(probe, key);
 	}
 	return 0;
 }
 
 /* Avoid stale probe keys, which would be mistaken for the new one. */
-static uint64_t choose_key(const struct dsm_mark *mark)
+static uint64_t choose_key(const struct dsm_probe_key *probe)
 {
 	uint8_t number = 0;
 
-	while (is_ghost(mark, reservation_mark(mark->config.host, number)))
+	while (is_stale_key(probe, reservation_probe_key(probe->config.host, number)))
 		number++;
-	return reservation_mark(mark->config.host, number);
+	return reservation_probe_key(probe->config.host, number);
 }
 
 /* ---- responses ---- */
 
-static int on_look(struct dsm_mark *mark, const struct keys *keys, struct fault *fault)
+static int on_initial_keys(struct dsm_probe_key *probe, const struct keys *keys, struct fault *fault)
 {
-	if (mark->step == LOOK && keys->own)
-		return go_to(mark, OWN);
+	if (probe->step == KEYS_KNOWN && keys->own)
+		return go_to(probe, STATUS_KNOWN);
 	if (keys->own || keys->others)
 		return fault_set(fault, -EBUSY, "there are reservation keys, so none can be left as a mark");
-	if (mark->step == LOOK)
-		return go_to(mark, LOOK_FRESH);
-	mark->key = choose_key(mark);
-	return go_to(mark, REGISTER);
+	if (probe->step == KEYS_KNOWN)
+		return go_to(probe, KEYS_NEW);
+	probe->key = choose_key(probe);
+	return go_to(probe, REGISTER);
 }
 
 /* Whether the current command is READ FULL STATUS. */
-static bool asks_names(const struct dsm_mark *mark)
+static bool is_full_status_step(const struct dsm_probe_key *probe)
 {
-	return mark->step == OWN || mark->step == NAMES;
+	return probe->step == STATUS_KNOWN || probe->step == STATUS_NEW;
 }
 
-static int on_names(struct dsm_mark *mark, const struct dsm_probe_event *event, struct fault *fault)
+static int on_full_status(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
 {
-	const struct dsm_mark_config *config = &mark->config;
+	const struct dsm_probe_key_config *config = &probe->config;
 	struct scsi_pr_registration registration;
 	bool nameless = config->initiator[0] == '\0';
 	size_t offset = 0;
@@ -206,9 +206,9 @@ static int on_names(struct dsm_mark *mark, const struct dsm_probe_event *event, 
 		if (registration.has_isid && config->initiator[0] &&
 		    strcmp(registration.initiator, config->initiator) == 0 &&
 		    memcmp(registration.isid, config->isid, sizeof(config->isid)) == 0)
-			return mark->step == OWN ? go_to(mark, NAMES) : DSM_PROBE_DONE;
+			return probe->step == STATUS_KNOWN ? go_to(probe, STATUS_NEW) : DSM_PROBE_DONE;
 	}
-	if (mark->step == NAMES)
+	if (probe->step == STATUS_NEW)
 		return fault_set(fault, -EXDEV,
 				 "it does not show the reservation key that the map's path has");
 	return nameless ? fault_set(fault, -EOPNOTSUPP,
@@ -217,114 +217,114 @@ static int on_names(struct dsm_mark *mark, const struct dsm_probe_event *event, 
 }
 
 /* Preempt stale probe keys now, because PREEMPT requires a registration. */
-static int sweep(struct dsm_mark *mark, uint8_t next)
+static int sweep(struct dsm_probe_key *probe, uint8_t next)
 {
-	mark->ghost = next;
-	return go_to(mark, next < mark->ghost_count ? SWEEP : SEEK);
+	probe->stale_index = next;
+	return go_to(probe, next < probe->stale_key_count ? SWEEP : SEARCH);
 }
 
-static int on_sought(struct dsm_mark *mark, const struct keys *keys, uint64_t now_ms)
+static int on_search(struct dsm_probe_key *probe, const struct keys *keys, uint64_t now_ms)
 {
-	if (!keys->marked && ++mark->looks < LOOKS_MAX)
-		return series_sleep(&mark->series, now_ms + LOOK_PAUSE_MS);
-	if (!keys->marked)
-		fault_set(&mark->found, -EXDEV,
+	if (!keys->has_probe_key && ++probe->looks < SEARCHES_MAX)
+		return series_sleep(&probe->series, now_ms + SEARCH_DELAY_MS);
+	if (!keys->has_probe_key)
+		fault_set(&probe->found, -EXDEV,
 			  "a reservation key that is registered through it is not seen through the map's "
 			  "path");
-	return go_to(mark, REMOVE);
+	return go_to(probe, REMOVE);
 }
 
 /* Return the result once the probe key has been removed. */
-static int end(const struct dsm_mark *mark, struct fault *fault)
+static int finish(const struct dsm_probe_key *probe, struct fault *fault)
 {
-	if (mark->found.code == 0)
+	if (probe->found.code == 0)
 		return DSM_PROBE_DONE;
-	return fault_set(fault, mark->found.code, "%s", mark->found.text);
+	return fault_set(fault, probe->found.code, "%s", probe->found.text);
 }
 
-static int on_keys(struct dsm_mark *mark, const struct dsm_probe_event *event, struct fault *fault)
+static int on_keys(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
 {
 	struct keys keys;
 
-	if (read_keys(mark, event, &keys, mark->step == SEEK ? &mark->found : fault) < 0)
-		return mark->step == SEEK ? go_to(mark, REMOVE) : -EPROTO;
-	switch (mark->step) {
+	if (read_keys(probe, event, &keys, probe->step == SEARCH ? &probe->found : fault) < 0)
+		return probe->step == SEARCH ? go_to(probe, REMOVE) : -EPROTO;
+	switch (probe->step) {
 	case CONFIRM:
-		return keys.marked ? sweep(mark, 0)
+		return keys.has_probe_key ? sweep(probe, 0)
 				   : fault_set(fault, -EOPNOTSUPP, "the unit takes no reservation key");
-	case SEEK:
-		return on_sought(mark, &keys, event->now_ms);
+	case SEARCH:
+		return on_search(probe, &keys, event->now_ms);
 	case CHECK:
-		if (!keys.marked)
-			return end(mark, fault);
-		return ++mark->removals < REMOVALS_MAX
-			       ? go_to(mark, REMOVE)
+		if (!keys.has_probe_key)
+			return finish(probe, fault);
+		return ++probe->removals < REMOVALS_MAX
+			       ? go_to(probe, REMOVE)
 			       : fault_set(fault, -EIO, "the unit keeps a reservation key that was removed");
 	default:
-		return on_look(mark, &keys, fault);
+		return on_initial_keys(probe, &keys, fault);
 	}
 }
 
 /* A command that failed may have been executed anyway, so check by reading the keys. */
-static int on_change(struct dsm_mark *mark, enum probe_answer answer, struct fault *fault)
+static int on_change(struct dsm_probe_key *probe, enum probe_status answer, struct fault *fault)
 {
-	switch (mark->step) {
+	switch (probe->step) {
 	case REGISTER:
 	case REPLACE:
-		if (answer == PROBE_ANSWER_GOOD)
-			return sweep(mark, 0);
-		mark->ghost += mark->step == REPLACE;
-		return go_to(mark, answer == PROBE_ANSWER_CONFLICT && mark->ghost < mark->ghost_count
+		if (answer == PROBE_STATUS_GOOD)
+			return sweep(probe, 0);
+		probe->stale_index += probe->step == REPLACE;
+		return go_to(probe, answer == PROBE_STATUS_CONFLICT && probe->stale_index < probe->stale_key_count
 					   ? REPLACE
 					   : CONFIRM);
 	case SWEEP:
-		return sweep(mark, mark->ghost + 1);
+		return sweep(probe, probe->stale_index + 1);
 	default: /* REMOVE; a conflict means that all keys were already cleared */
-		return answer == PROBE_ANSWER_GOOD || answer == PROBE_ANSWER_CONFLICT
-			       ? end(mark, fault)
-			       : go_to(mark, CHECK);
+		return answer == PROBE_STATUS_GOOD || answer == PROBE_STATUS_CONFLICT
+			       ? finish(probe, fault)
+			       : go_to(probe, CHECK);
 	}
 }
 
-static int on_unread(struct dsm_mark *mark, const struct probe_judgement *judgement,
+static int on_read_failed(struct dsm_probe_key *probe, const struct probe_command_result *result,
 		     const struct dsm_probe_event *event, struct fault *fault)
 {
-	if (mark->step == SEEK) {
-		probe_fault(judgement, &event->outcome, reading, &mark->found);
-		return go_to(mark, REMOVE);
+	if (probe->step == SEARCH) {
+		probe_fault(result, &event->outcome, reading, &probe->found);
+		return go_to(probe, REMOVE);
 	}
-	if (judgement->answer == PROBE_ANSWER_CONFLICT)
+	if (result->answer == PROBE_STATUS_CONFLICT)
 		return fault_set(fault, -EBUSY, "somebody has reserved the unit");
-	if (judgement->answer != PROBE_ANSWER_REFUSED)
-		return probe_fault(judgement, &event->outcome, reading, fault);
+	if (result->answer != PROBE_STATUS_REFUSED)
+		return probe_fault(result, &event->outcome, reading, fault);
 	return fault_set(fault, -EOPNOTSUPP, "%s",
-			 asks_names(mark) ? "the unit does not say whose reservation keys it has"
+			 is_full_status_step(probe) ? "the unit does not say whose reservation keys it has"
 					  : "the unit has no persistent reservations");
 }
 
-static int on_result(struct dsm_mark *mark, const struct dsm_probe_event *event, struct fault *fault)
+static int on_result(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
 {
 	uint32_t events = 0;
-	const struct probe_judgement judgement = probe_judge(
-		event, mark->series.begun_ms + PATIENCE_MS, &mark->attempts, &events);
+	const struct probe_command_result result = probe_classify(
+		event, probe->series.begun_ms + READY_TIMEOUT_MS, &probe->attempts, &events);
 
-	if (judgement.answer == PROBE_ANSWER_AGAIN)
-		return judgement.at_ms <= event->now_ms ? send_command(mark)
-							: series_sleep(&mark->series, judgement.at_ms);
-	if (mark->command.data_out_length > 0)
-		return on_change(mark, judgement.answer, fault);
-	if (judgement.answer != PROBE_ANSWER_GOOD)
-		return on_unread(mark, &judgement, event, fault);
-	return asks_names(mark) ? on_names(mark, event, fault) : on_keys(mark, event, fault);
+	if (result.answer == PROBE_STATUS_RETRY)
+		return result.at_ms <= event->now_ms ? send_command(probe)
+							: series_sleep(&probe->series, result.at_ms);
+	if (probe->command.data_out_length > 0)
+		return on_change(probe, result.answer, fault);
+	if (result.answer != PROBE_STATUS_GOOD)
+		return on_read_failed(probe, &result, event, fault);
+	return is_full_status_step(probe) ? on_full_status(probe, event, fault) : on_keys(probe, event, fault);
 }
 
-int dsm_mark_handle(struct dsm_mark *mark, const struct dsm_probe_event *event, struct fault *fault)
+int dsm_probe_key_handle(struct dsm_probe_key *probe, const struct dsm_probe_event *event, struct fault *fault)
 {
-	int action = series_take(&mark->series, event);
+	int action = series_on_event(&probe->series, event);
 
 	if (action == DSM_PROBE_SEND)
-		action = send_command(mark);
+		action = send_command(probe);
 	else if (action == DSM_PROBE_DONE)
-		action = on_result(mark, event, fault);
-	return series_end(&mark->series, action);
+		action = on_result(probe, event, fault);
+	return series_on_action(&probe->series, action);
 }

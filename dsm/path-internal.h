@@ -26,7 +26,7 @@ void path_flap_record(struct dsm_path *path, uint64_t now_ms);
 bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms);
 /** Count an error. Returns true once marginal_errors is reached within the window. */
 bool path_flap_error(struct dsm_path *path, uint64_t now_ms);
-void path_flap_forget(struct dsm_path *path);
+void path_flap_reset(struct dsm_path *path);
 
 /** Change the state and stop the timers that do not apply to the new one. */
 void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
@@ -35,16 +35,16 @@ void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 void path_serve(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
 		uint64_t now_ms);
 /** Enter MARGINAL for marginal_hold_ms. */
-void path_hold_back(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
+void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
 /** Enter FAILED and schedule the next check. */
 void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
 /** Set the state of a verified, responding path from the ALUA state of its port group. */
-void path_settle(struct dsm_path *path, uint64_t now_ms);
+void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms);
 /** Another controller owns the LUN: put the path in STANDBY until a read succeeds. */
-void path_yield(struct dsm_path *path, uint64_t now_ms);
+void path_set_not_owner(struct dsm_path *path, uint64_t now_ms);
 /** Schedule the next check of LUN ownership; sooner if no other path is usable. */
-void path_await_unit(struct dsm_path *path, const struct dsm_path_event *event);
+void path_poll_ownership(struct dsm_path *path, const struct dsm_path_event *event);
 /** Whether the path's current state is determined by its port group. */
 bool path_follows_group(const struct dsm_path *path);
 /** Whether the I/O result in @event fails the path, and not just the command. */
-bool path_verdict_fails(const struct dsm_path_event *event);
+bool path_io_result_fails(const struct dsm_path_event *event);

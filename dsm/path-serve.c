@@ -30,7 +30,7 @@ void path_serve(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 		path_timer_set(path, PATH_TIMER_VERIFY, now_ms + path->config->verify_period_ms);
 }
 
-void path_hold_back(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
+void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
 {
 	path_serve(path, DSM_PATH_MARGINAL, reason, now_ms);
 	path_timer_set(path, PATH_TIMER_RELEASE, now_ms + path->config->marginal_hold_ms);
@@ -49,12 +49,12 @@ static void admit(struct dsm_path *path, uint64_t now_ms)
 	if (path->state == DSM_PATH_USABLE || path->state == DSM_PATH_MARGINAL)
 		return;
 	if (path_flap_exceeded(path, now_ms))
-		path_hold_back(path, DSM_PATH_REASON_FLAPPING, now_ms);
+		path_set_marginal(path, DSM_PATH_REASON_FLAPPING, now_ms);
 	else
 		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 }
 
-void path_settle(struct dsm_path *path, uint64_t now_ms)
+void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms)
 {
 	if (path->not_owner) {
 		path_serve(path, DSM_PATH_STANDBY, DSM_PATH_REASON_NOT_OWNER, now_ms);
@@ -102,15 +102,15 @@ bool path_follows_group(const struct dsm_path *path)
 	return false;
 }
 
-void path_yield(struct dsm_path *path, uint64_t now_ms)
+void path_set_not_owner(struct dsm_path *path, uint64_t now_ms)
 {
 	path->not_owner = true;
 	path->suspect = false;
 	if (dsm_path_in_service(path) || path->state == DSM_PATH_VERIFYING)
-		path_settle(path, now_ms);
+		path_apply_alua_state(path, now_ms);
 }
 
-void path_await_unit(struct dsm_path *path, const struct dsm_path_event *event)
+void path_poll_ownership(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const struct dsm_path_config *config = path->config;
 	const uint64_t at_ms = event->now_ms + (event->other_usable == 0 ? config->transition_poll_ms
@@ -145,7 +145,7 @@ static bool is_about_nexus(const struct dsm_rule *rule)
 	return false;
 }
 
-bool path_verdict_fails(const struct dsm_path_event *event)
+bool path_io_result_fails(const struct dsm_path_event *event)
 {
 	if (is_about_nexus(event->rule))
 		return false;

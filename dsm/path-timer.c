@@ -8,7 +8,7 @@
 
 #define VERIFY_SLACK 32 /* the slack is 1/32 of the period: about 1 s for 30 s */
 
-static uint64_t *place_of(struct dsm_path *path, enum path_timer timer)
+static uint64_t *timer_expiry(struct dsm_path *path, enum path_timer timer)
 {
 	switch (timer) {
 	case PATH_TIMER_VERIFY:
@@ -25,7 +25,7 @@ static uint64_t *place_of(struct dsm_path *path, enum path_timer timer)
 
 void path_timer_set(struct dsm_path *path, enum path_timer timer, uint64_t at_ms)
 {
-	*place_of(path, timer) = at_ms;
+	*timer_expiry(path, timer) = at_ms;
 	path->timers |= timer;
 }
 
@@ -39,7 +39,7 @@ unsigned int path_timer_take(struct dsm_path *path, uint64_t now_ms)
 	unsigned int due = 0;
 
 	for (unsigned int timer = PATH_TIMER_VERIFY; timer <= PATH_TIMER_PROBE; timer <<= 1) {
-		if ((path->timers & timer) && *place_of(path, (enum path_timer)timer) <= now_ms)
+		if ((path->timers & timer) && *timer_expiry(path, (enum path_timer)timer) <= now_ms)
 			due |= timer;
 	}
 	path_timer_clear(path, due);
@@ -53,7 +53,7 @@ void path_timer_arm(struct dsm_path *path)
 	for (unsigned int timer = PATH_TIMER_VERIFY; timer <= PATH_TIMER_PROBE; timer <<= 1) {
 		if (path->timers & timer)
 			path->wake_ms =
-				MIN_OF(path->wake_ms, *place_of(path, (enum path_timer)timer));
+				MIN_OF(path->wake_ms, *timer_expiry(path, (enum path_timer)timer));
 	}
 	path->slack_ms = path->timers == PATH_TIMER_VERIFY
 				 ? path->config->verify_period_ms / VERIFY_SLACK
@@ -68,7 +68,7 @@ void path_timer_retry(struct dsm_path *path, uint64_t now_ms)
 
 static void set_no_later(struct dsm_path *path, enum path_timer timer, uint64_t at_ms)
 {
-	if (!(path->timers & timer) || *place_of(path, timer) > at_ms)
+	if (!(path->timers & timer) || *timer_expiry(path, timer) > at_ms)
 		path_timer_set(path, timer, at_ms);
 }
 
@@ -99,13 +99,13 @@ void path_flap_record(struct dsm_path *path, uint64_t now_ms)
 
 bool path_flap_exceeded(const struct dsm_path *path, uint64_t now_ms)
 {
-	unsigned int recent = 0;
+	unsigned int unconfirmed_regs = 0;
 
 	for (size_t i = 0; i < path->failure_count; i++) {
 		if (now_ms - path->failures_ms[i] < path->config->marginal_window_ms)
-			recent++;
+			unconfirmed_regs++;
 	}
-	return path->config->marginal && recent >= path->config->marginal_failures;
+	return path->config->marginal && unconfirmed_regs >= path->config->marginal_failures;
 }
 
 bool path_flap_error(struct dsm_path *path, uint64_t now_ms)
@@ -119,7 +119,7 @@ bool path_flap_error(struct dsm_path *path, uint64_t now_ms)
 	return path->config->marginal && path->errors >= path->config->marginal_errors;
 }
 
-void path_flap_forget(struct dsm_path *path)
+void path_flap_reset(struct dsm_path *path)
 {
 	path->failure_count = 0;
 	path->errors = 0;

@@ -9,7 +9,7 @@
 
 #include "path-internal.h"
 
-#define PROBE_PAUSE_MS 1000 /* minimum interval between background probes */
+#define PROBE_INTERVAL_MS 1000 /* minimum interval between background probes */
 
 const struct dsm_path_config dsm_path_defaults = {
 	.verify_period_ms = 5000,
@@ -53,7 +53,7 @@ bool dsm_path_probe_pending(const struct dsm_path *path)
 	return path->probe_out || (path->timers & PATH_TIMER_PROBE);
 }
 
-static uint32_t ask_probe(struct dsm_path *path, uint64_t now_ms)
+static uint32_t request_probe(struct dsm_path *path, uint64_t now_ms)
 {
 	path_timer_clear(path, PATH_TIMER_PROBE);
 	path->probe_again = path->probe_out;
@@ -65,16 +65,16 @@ static uint32_t ask_probe(struct dsm_path *path, uint64_t now_ms)
 }
 
 /* Probe in the background while I/O continues, rate-limited to avoid a storm of probes. */
-static uint32_t hint_probe(struct dsm_path *path, uint64_t now_ms)
+static uint32_t request_background_probe(struct dsm_path *path, uint64_t now_ms)
 {
-	if (!path->probe_out && now_ms - path->probed_ms < PROBE_PAUSE_MS) {
-		path_timer_set(path, PATH_TIMER_PROBE, path->probed_ms + PROBE_PAUSE_MS);
+	if (!path->probe_out && now_ms - path->probed_ms < PROBE_INTERVAL_MS) {
+		path_timer_set(path, PATH_TIMER_PROBE, path->probed_ms + PROBE_INTERVAL_MS);
 		return 0;
 	}
-	return ask_probe(path, now_ms);
+	return request_probe(path, now_ms);
 }
 
-static uint32_t ask_check(struct dsm_path *path)
+static uint32_t request_check(struct dsm_path *path)
 {
 	if (path->check_out)
 		return 0;
@@ -82,7 +82,7 @@ static uint32_t ask_check(struct dsm_path *path)
 	return DSM_PATH_DO_CHECK;
 }
 
-static uint32_t end_path(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
+static uint32_t remove_path(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
 {
 	path_enter(path, DSM_PATH_REMOVED, reason, now_ms);
 	path->timers = 0;
@@ -103,7 +103,7 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	 */
 	if (!path->admin_failed)
 		path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_CONNECTED, event->now_ms);
-	return ask_probe(path, event->now_ms);
+	return request_probe(path, event->now_ms);
 }
 
 static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
@@ -121,7 +121,7 @@ static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
 }
 
 /* Store the probe result. Preserve the known size if a standby port did not report one. */
-static void take_unit(struct dsm_path *path, const struct dsm_unit *unit)
+static void store_probe_result(struct dsm_path *path, const struct dsm_lun *unit)
 {
 	const struct dsm_geometry known = path->unit.geometry;
 
@@ -138,19 +138,19 @@ static uint32_t on_probe_done(struct dsm_path *path, const struct dsm_path_event
 
 	path->probe_out = false;
 	if (path->probe_again)
-		return ask_probe(path, event->now_ms);
+		return request_probe(path, event->now_ms);
 	if (path->has_unit)
-		changes = dsm_unit_compare(&path->unit, event->unit);
-	if (changes & DSM_UNIT_IDENTITY)
-		return end_path(path, DSM_PATH_REASON_IDENTITY_CHANGED, event->now_ms);
-	if (changes & DSM_UNIT_BLOCK_SIZE)
-		return end_path(path, DSM_PATH_REASON_BLOCK_SIZE_CHANGED, event->now_ms);
-	take_unit(path, event->unit);
+		changes = dsm_lun_compare(&path->unit, event->unit);
+	if (changes & DSM_LUN_IDENTITY)
+		return remove_path(path, DSM_PATH_REASON_IDENTITY_CHANGED, event->now_ms);
+	if (changes & DSM_LUN_BLOCK_SIZE)
+		return remove_path(path, DSM_PATH_REASON_BLOCK_SIZE_CHANGED, event->now_ms);
+	store_probe_result(path, event->unit);
 	path->retry_ms = path->config->retry_first_ms;
 	if (!path->admin_failed)
-		path_settle(path, event->now_ms);
-	return (changes & DSM_UNIT_CAPACITY ? DSM_PATH_DO_RESIZE : 0) |
-	       (changes ? DSM_PATH_DO_UPDATE : 0) | (path->not_owner ? ask_check(path) : 0);
+		path_apply_alua_state(path, event->now_ms);
+	return (changes & DSM_LUN_CAPACITY ? DSM_PATH_DO_RESIZE : 0) |
+	       (changes ? DSM_PATH_DO_UPDATE : 0) | (path->not_owner ? request_check(path) : 0);
 }
 
 static uint32_t on_probe_failed(struct dsm_path *path, const struct dsm_path_event *event)
@@ -170,7 +170,7 @@ static uint32_t on_probe_failed(struct dsm_path *path, const struct dsm_path_eve
 }
 
 /* Apply a port group state from sense data. With ALUA, use RTPG instead, which is more reliable. */
-static uint32_t on_group_news(struct dsm_path *path, uint32_t events, uint64_t now_ms)
+static uint32_t on_group_sense(struct dsm_path *path, uint32_t events, uint64_t now_ms)
 {
 	if (path->has_unit && path->unit.port.alua)
 		return events & DSM_EVENT_PG_REFRESH ? DSM_PATH_DO_PG_REFRESH : 0;
@@ -179,39 +179,39 @@ static uint32_t on_group_news(struct dsm_path *path, uint32_t events, uint64_t n
 	path->unit.port.state = events & DSM_EVENT_STANDBY ? DSM_ALUA_STANDBY :
 							     DSM_ALUA_UNAVAILABLE;
 	if (path->state != DSM_PATH_PROBING && !path->admin_failed)
-		path_settle(path, now_ms);
+		path_apply_alua_state(path, now_ms);
 	return 0;
 }
 
-static uint32_t gate_for_identity(struct dsm_path *path, uint64_t now_ms)
+static uint32_t stop_io_and_probe(struct dsm_path *path, uint64_t now_ms)
 {
 	path->verified = false;
 	if (!path->admin_failed)
 		path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_IDENTITY_CHECK, now_ms);
-	return ask_probe(path, now_ms);
+	return request_probe(path, now_ms);
 }
 
 static uint32_t on_flags(struct dsm_path *path, uint32_t events, uint64_t now_ms)
 {
-	uint32_t todo = on_group_news(path, events, now_ms);
+	uint32_t todo = on_group_sense(path, events, now_ms);
 
 	if (events & DSM_EVENT_LUNS)
 		todo |= DSM_PATH_DO_SCAN;
 	if (events & DSM_EVENT_IDENT_FIRST)
-		todo |= gate_for_identity(path, now_ms);
+		todo |= stop_io_and_probe(path, now_ms);
 	else if (events & (DSM_EVENT_IDENT | DSM_EVENT_CAPACITY | DSM_EVENT_READ_ONLY))
-		todo |= hint_probe(path, now_ms);
+		todo |= request_background_probe(path, now_ms);
 	return todo;
 }
 
-static uint32_t on_verdict(struct dsm_path *path, const struct dsm_path_event *event)
+static uint32_t on_io_result(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const struct dsm_rule *rule = event->rule;
 	uint32_t todo = 0;
 
 	if (rule->events & DSM_EVENT_NOT_OWNER) {
-		path_yield(path, event->now_ms);
-	} else if (path_verdict_fails(event) && dsm_path_in_service(path)) {
+		path_set_not_owner(path, event->now_ms);
+	} else if (path_io_result_fails(event) && dsm_path_in_service(path)) {
 		path_fail(path,
 		     rule->action == DSM_ACTION_LUN_GONE ? DSM_PATH_REASON_LUN_GONE :
 							   DSM_PATH_REASON_IO_FAILED,
@@ -219,11 +219,11 @@ static uint32_t on_verdict(struct dsm_path *path, const struct dsm_path_event *e
 		path->rule = rule;
 	} else if (rule->then == DSM_ACTION_FAIL_PATH && dsm_path_in_service(path)) {
 		path->suspect = true;
-		todo |= ask_check(path);
+		todo |= request_check(path);
 	}
 	if ((rule->events & DSM_EVENT_PATH_ERROR) && path_flap_error(path, event->now_ms) &&
 	    path->state == DSM_PATH_USABLE)
-		path_hold_back(path, DSM_PATH_REASON_ERROR_RATE, event->now_ms);
+		path_set_marginal(path, DSM_PATH_REASON_ERROR_RATE, event->now_ms);
 	return todo | on_flags(path, rule->events, event->now_ms);
 }
 
@@ -235,7 +235,7 @@ static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 	path->not_owner = false;
 	if (!path->unit.port.alua)
 		path->unit.port.state = DSM_ALUA_OPTIMIZED;
-	path_settle(path, now_ms);
+	path_apply_alua_state(path, now_ms);
 	return suspect ? DSM_PATH_DO_UPDATE : 0;
 }
 
@@ -247,7 +247,7 @@ static uint32_t on_group_check(struct dsm_path *path, const struct dsm_rule *rul
 	path->unit.port.state = rule->events & DSM_EVENT_STANDBY     ? DSM_ALUA_STANDBY :
 				rule->events & DSM_EVENT_UNAVAILABLE ? DSM_ALUA_UNAVAILABLE :
 								       DSM_ALUA_TRANSITIONING;
-	path_settle(path, now_ms);
+	path_apply_alua_state(path, now_ms);
 	return path->unit.port.alua ? DSM_PATH_DO_PG_REFRESH : 0;
 }
 
@@ -266,12 +266,12 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 	if (path->admin_failed || !path->verified)
 		return 0;
 	if (event->other_unit)
-		return gate_for_identity(path, event->now_ms);
+		return stop_io_and_probe(path, event->now_ms);
 	if (!rule || rule->action == DSM_ACTION_OK)
 		return on_good_check(path, event->now_ms);
 	if ((rule->events & DSM_EVENT_NOT_OWNER) ||
 	    (path->not_owner && (rule->events & DSM_EVENT_ATTENTION))) {
-		path_yield(path, event->now_ms);
+		path_set_not_owner(path, event->now_ms);
 		return on_flags(path, rule->events, event->now_ms);
 	}
 	if (rule->events & DSM_EVENT_ATTENTION) /* reported only once; the LUN is reachable */
@@ -313,8 +313,8 @@ static uint32_t on_alua(struct dsm_path *path, const struct dsm_path_event *even
 		return 0;
 	/* The port did not report the size while in standby. Probe before it handles I/O. */
 	if (!path->unit.geometry.capacity_blocks && dsm_alua_state_active(after->state))
-		return gate_for_identity(path, event->now_ms);
-	path_settle(path, event->now_ms);
+		return stop_io_and_probe(path, event->now_ms);
+	path_apply_alua_state(path, event->now_ms);
 	return changed ? DSM_PATH_DO_UPDATE : 0;
 }
 
@@ -323,19 +323,19 @@ static uint32_t on_hint(struct dsm_path *path, const struct dsm_path_event *even
 	if (!path->nexus_up || path->admin_failed)
 		return 0;
 	if (event->before_io)
-		return gate_for_identity(path, event->now_ms);
-	return hint_probe(path, event->now_ms);
+		return stop_io_and_probe(path, event->now_ms);
+	return request_background_probe(path, event->now_ms);
 }
 
 /* The owning controller may have failed. Check whether this one owns the LUN now. */
-static uint32_t on_others(struct dsm_path *path, const struct dsm_path_event *event)
+static uint32_t on_other_paths_changed(struct dsm_path *path, const struct dsm_path_event *event)
 {
 	const uint64_t soon_ms = event->now_ms + path->config->transition_poll_ms;
 
 	if (!path->not_owner || path->state != DSM_PATH_STANDBY || event->other_usable > 0 ||
 	    path->verify_at_ms <= soon_ms)
 		return 0;
-	return ask_check(path);
+	return request_check(path);
 }
 
 static uint32_t on_admin_fail(struct dsm_path *path, uint64_t now_ms)
@@ -348,7 +348,7 @@ static uint32_t on_admin_fail(struct dsm_path *path, uint64_t now_ms)
 
 static uint32_t on_admin_reinstate(struct dsm_path *path, uint64_t now_ms)
 {
-	path_flap_forget(path);
+	path_flap_reset(path);
 	path->admin_failed = false;
 	if (path->state == DSM_PATH_MARGINAL) {
 		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
@@ -362,7 +362,7 @@ static uint32_t on_admin_reinstate(struct dsm_path *path, uint64_t now_ms)
 	}
 	path->verified = false;
 	path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_ADMIN, now_ms);
-	return ask_probe(path, now_ms);
+	return request_probe(path, now_ms);
 }
 
 /* Retry a failed path with RTPG, a full probe or a short check. */
@@ -380,10 +380,10 @@ static uint32_t retry(struct dsm_path *path, uint64_t now_ms)
 	}
 	if (!path->verified) {
 		path_enter(path, DSM_PATH_PROBING, reason, now_ms);
-		return ask_probe(path, now_ms);
+		return request_probe(path, now_ms);
 	}
 	path_enter(path, DSM_PATH_VERIFYING, reason, now_ms);
-	return ask_check(path);
+	return request_check(path);
 }
 
 static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
@@ -392,19 +392,19 @@ static uint32_t on_tick(struct dsm_path *path, uint64_t now_ms)
 	uint32_t todo = 0;
 
 	if (due & PATH_TIMER_RELEASE) {
-		path_flap_forget(path);
+		path_flap_reset(path);
 		path_serve(path, DSM_PATH_USABLE, DSM_PATH_REASON_NONE, now_ms);
 	}
 	if (due & PATH_TIMER_VERIFY) {
 		if (path->config->verify)
 			path_timer_set(path, PATH_TIMER_VERIFY,
 				       now_ms + path->config->verify_period_ms);
-		todo |= ask_check(path);
+		todo |= request_check(path);
 	}
 	if (due & PATH_TIMER_RETRY)
 		todo |= retry(path, now_ms);
 	if ((due & PATH_TIMER_PROBE) && path->nexus_up)
-		todo |= ask_probe(path, now_ms);
+		todo |= request_probe(path, now_ms);
 	return todo;
 }
 
@@ -417,14 +417,14 @@ static bool is_stale(const struct dsm_path *path, const struct dsm_path_event *e
 		return !path->nexus_up || event->nexus != path->nexus || !path->probe_out;
 	case DSM_PATH_CHECK_RESULT:
 		return !path->nexus_up || event->nexus != path->nexus || !path->check_out;
-	case DSM_PATH_VERDICT:
+	case DSM_PATH_IO_RESULT:
 		return !path->nexus_up || event->nexus != path->nexus || !event->rule;
 	case DSM_PATH_NEXUS_DOWN:
 		return !path->nexus_up;
 	case DSM_PATH_NEXUS_UP:
 	case DSM_PATH_ALUA:
 	case DSM_PATH_IDENTITY_HINT:
-	case DSM_PATH_ASK:
+	case DSM_PATH_CHECK_NOW:
 	case DSM_PATH_ADMIN_FAIL:
 	case DSM_PATH_ADMIN_REINSTATE:
 	case DSM_PATH_OTHERS_CHANGED:
@@ -450,14 +450,14 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 		return on_probe_failed(path, event);
 	case DSM_PATH_CHECK_RESULT:
 		return on_check_result(path, event);
-	case DSM_PATH_VERDICT:
-		return on_verdict(path, event);
+	case DSM_PATH_IO_RESULT:
+		return on_io_result(path, event);
 	case DSM_PATH_ALUA:
 		return on_alua(path, event);
 	case DSM_PATH_IDENTITY_HINT:
 		return on_hint(path, event);
-	case DSM_PATH_ASK:
-		return dsm_path_in_service(path) ? ask_check(path) : 0;
+	case DSM_PATH_CHECK_NOW:
+		return dsm_path_in_service(path) ? request_check(path) : 0;
 	case DSM_PATH_ADMIN_FAIL:
 		return on_admin_fail(path, event->now_ms);
 	case DSM_PATH_ADMIN_REINSTATE:
@@ -465,15 +465,15 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 	case DSM_PATH_TICK:
 		return on_tick(path, event->now_ms);
 	case DSM_PATH_REMOVE:
-		return end_path(path, DSM_PATH_REASON_SESSION_REMOVED, event->now_ms);
+		return remove_path(path, DSM_PATH_REASON_SESSION_REMOVED, event->now_ms);
 	case DSM_PATH_OTHERS_CHANGED:
-		return on_others(path, event);
+		return on_other_paths_changed(path, event);
 	}
 	return 0;
 }
 
 /* Probing or checking again for the same failure is not logged. */
-static bool is_news(const struct dsm_path *path)
+static bool should_log(const struct dsm_path *path)
 {
 	if (path->state == DSM_PATH_VERIFYING)
 		return false;
@@ -492,7 +492,7 @@ uint32_t dsm_path_handle(struct dsm_path *path, const struct dsm_path_event *eve
 		return 0;
 	todo = on_event(path, event);
 	path->last_resort = path->state == DSM_PATH_MARGINAL && event->other_usable == 0;
-	path_await_unit(path, event);
+	path_poll_ownership(path, event);
 	path_timer_arm(path);
 	if (served && !dsm_path_in_service(path))
 		todo |= DSM_PATH_DO_WITHDRAW;
@@ -502,7 +502,7 @@ uint32_t dsm_path_handle(struct dsm_path *path, const struct dsm_path_event *eve
 		todo |= DSM_PATH_DO_UPDATE;
 	if (!dsm_path_in_service(path) || (todo & DSM_PATH_DO_ADMIT))
 		todo &= ~(uint32_t)DSM_PATH_DO_UPDATE;
-	if (is_news(path)) {
+	if (should_log(path)) {
 		path->logged_state = path->state;
 		path->logged_reason = path->reason;
 		todo |= DSM_PATH_DO_LOG;

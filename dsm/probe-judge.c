@@ -8,7 +8,7 @@
  * Map sense 2/04/0A..0C and 2/04/12, or the same codes in a unit attention, to an ALUA state.
  * SPC-4, "Target port asymmetric access states".
  */
-static bool ghost_state(const struct scsi_sense *sense, enum dsm_alua_state *state)
+static bool alua_state_from_sense(const struct scsi_sense *sense, enum dsm_alua_state *state)
 {
 	if (sense->asc != 0x04 ||
 	    (sense->key != SCSI_KEY_NOT_READY && sense->key != SCSI_KEY_UNIT_ATTENTION))
@@ -54,18 +54,18 @@ static int transport_error(enum dsm_transport transport)
 	return -ENOTCONN;
 }
 
-static struct probe_judgement broken(const struct dsm_rule *rule, int error)
+static struct probe_command_result fatal(const struct dsm_rule *rule, int error)
 {
-	return (struct probe_judgement){ .answer = PROBE_ANSWER_BROKEN, .rule = rule,
+	return (struct probe_command_result){ .answer = PROBE_STATUS_FATAL, .rule = rule,
 					 .error = error };
 }
 
 /* Decide whether the command may be retried. */
-static struct probe_judgement judge_retry(const struct dsm_rule *rule,
+static struct probe_command_result classify_retry(const struct dsm_rule *rule,
 					  const struct dsm_probe_event *event,
 					  uint64_t deadline_ms, struct dsm_attempts *attempts)
 {
-	const struct dsm_choices choices = {
+	const struct dsm_retry_context choices = {
 		.now_ms = event->now_ms,
 		.deadline_ms = deadline_ms,
 		.has_deadline = true,
@@ -74,73 +74,73 @@ static struct probe_judgement judge_retry(const struct dsm_rule *rule,
 	const bool delivered = event->outcome.transport == DSM_TRANSPORT_DELIVERED;
 
 	if (step.kind == DSM_STEP_SAME || step.kind == DSM_STEP_OTHER)
-		return (struct probe_judgement){ .answer = PROBE_ANSWER_AGAIN, .rule = rule,
+		return (struct probe_command_result){ .answer = PROBE_STATUS_RETRY, .rule = rule,
 						 .at_ms = step.at_ms };
 	if (!delivered)
-		return broken(rule, transport_error(event->outcome.transport));
+		return fatal(rule, transport_error(event->outcome.transport));
 	if (step.kind == DSM_STEP_FAIL_PATH || rule->action != DSM_ACTION_CALLER)
-		return broken(rule, -EAGAIN);
-	return (struct probe_judgement){ .answer = PROBE_ANSWER_REFUSED, .rule = rule,
+		return fatal(rule, -EAGAIN);
+	return (struct probe_command_result){ .answer = PROBE_STATUS_REFUSED, .rule = rule,
 					 .error = -EREMOTEIO };
 }
 
-struct probe_judgement probe_judge(const struct dsm_probe_event *event, uint64_t deadline_ms,
+struct probe_command_result probe_classify(const struct dsm_probe_event *event, uint64_t deadline_ms,
 				   struct dsm_attempts *attempts, uint32_t *events)
 {
 	struct dsm_outcome outcome = event->outcome;
-	struct probe_judgement judgement = { .answer = PROBE_ANSWER_GOOD };
+	struct probe_command_result result = { .answer = PROBE_STATUS_GOOD };
 
 	outcome.command = DSM_COMMAND_PROBE;
-	judgement.rule = dsm_classify(&outcome);
-	*events |= judgement.rule->events;
+	result.rule = dsm_classify(&outcome);
+	*events |= result.rule->events;
 	if (outcome.transport != DSM_TRANSPORT_DELIVERED)
-		return judge_retry(judgement.rule, event, deadline_ms, attempts);
+		return classify_retry(result.rule, event, deadline_ms, attempts);
 	if (outcome.status == SCSI_RESERVATION_CONFLICT) {
-		judgement.answer = PROBE_ANSWER_CONFLICT;
-		judgement.error = -EBADE;
-		return judgement;
+		result.answer = PROBE_STATUS_CONFLICT;
+		result.error = -EBADE;
+		return result;
 	}
-	if (judgement.rule->action == DSM_ACTION_OK)
-		return judgement;
-	if (judgement.rule->action == DSM_ACTION_LUN_GONE)
-		return broken(judgement.rule, -ENODEV);
-	if (judgement.rule->error == ENOMEDIUM)
-		return broken(judgement.rule, -ENOMEDIUM);
-	if (judgement.rule->action == DSM_ACTION_START_UNIT) {
-		judgement.answer = PROBE_ANSWER_STOPPED;
-		judgement.error = -EAGAIN;
-		return judgement;
+	if (result.rule->action == DSM_ACTION_OK)
+		return result;
+	if (result.rule->action == DSM_ACTION_LUN_GONE)
+		return fatal(result.rule, -ENODEV);
+	if (result.rule->error == ENOMEDIUM)
+		return fatal(result.rule, -ENOMEDIUM);
+	if (result.rule->action == DSM_ACTION_START_UNIT) {
+		result.answer = PROBE_STATUS_STOPPED;
+		result.error = -EAGAIN;
+		return result;
 	}
-	if (judgement.rule->events & DSM_EVENT_NOT_OWNER) {
-		judgement.answer = PROBE_ANSWER_GHOST;
-		judgement.state = DSM_ALUA_STANDBY;
-		judgement.error = -EAGAIN;
-		return judgement;
+	if (result.rule->events & DSM_EVENT_NOT_OWNER) {
+		result.answer = PROBE_STATUS_INACTIVE;
+		result.state = DSM_ALUA_STANDBY;
+		result.error = -EAGAIN;
+		return result;
 	}
 	if (outcome.status == SCSI_CHECK_CONDITION && outcome.sense.valid &&
-	    !outcome.sense.deferred && ghost_state(&outcome.sense, &judgement.state)) {
-		judgement.answer = PROBE_ANSWER_GHOST;
-		judgement.error = -EAGAIN;
-		return judgement;
+	    !outcome.sense.deferred && alua_state_from_sense(&outcome.sense, &result.state)) {
+		result.answer = PROBE_STATUS_INACTIVE;
+		result.error = -EAGAIN;
+		return result;
 	}
-	return judge_retry(judgement.rule, event, deadline_ms, attempts);
+	return classify_retry(result.rule, event, deadline_ms, attempts);
 }
 
-int probe_fault(const struct probe_judgement *judgement, const struct dsm_outcome *outcome,
+int probe_fault(const struct probe_command_result *result, const struct dsm_outcome *outcome,
 		const char *step, struct fault *fault)
 {
 	char sense[96];
 
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED ||
 	    outcome->status != SCSI_CHECK_CONDITION)
-		return fault_set(fault, judgement->error, "%s: %s", step, judgement->rule->name);
+		return fault_set(fault, result->error, "%s: %s", step, result->rule->name);
 	scsi_sense_format(&outcome->sense, sense, sizeof(sense));
-	return fault_set(fault, judgement->error, "%s: sense %s", step, sense);
+	return fault_set(fault, result->error, "%s: sense %s", step, sense);
 }
 
 /* ---- command sequencing ---- */
 
-int series_take(struct dsm_series *series, const struct dsm_probe_event *event)
+int series_on_event(struct dsm_series *series, const struct dsm_probe_event *event)
 {
 	if (series->ended)
 		return DSM_PROBE_IDLE;
@@ -173,7 +173,7 @@ int series_sleep(struct dsm_series *series, uint64_t at_ms)
 	return DSM_PROBE_SLEEP;
 }
 
-int series_end(struct dsm_series *series, int action)
+int series_on_action(struct dsm_series *series, int action)
 {
 	if (action == DSM_PROBE_SEND) {
 		series->commands++;

@@ -6,18 +6,18 @@
 
 #include "pathd/dsm-probe.h"
 
-enum probe_answer {
-	PROBE_ANSWER_GOOD,     /* the data is valid */
-	PROBE_ANSWER_AGAIN,    /* retry at ->at_ms */
-	PROBE_ANSWER_REFUSED,  /* rejected by the LUN; an optional step is skipped */
-	PROBE_ANSWER_CONFLICT, /* reservation conflict, so the LUN is responding */
-	PROBE_ANSWER_GHOST,    /* responding, but the port group is not active: ->state */
-	PROBE_ANSWER_STOPPED,  /* needs START STOP UNIT */
-	PROBE_ANSWER_BROKEN,   /* fatal: ->error */
+enum probe_status {
+	PROBE_STATUS_GOOD,     /* the data is valid */
+	PROBE_STATUS_RETRY,    /* retry at ->at_ms */
+	PROBE_STATUS_REFUSED,  /* rejected by the LUN; an optional step is skipped */
+	PROBE_STATUS_CONFLICT, /* reservation conflict, so the LUN is responding */
+	PROBE_STATUS_INACTIVE,    /* responding, but the port group is not active: ->state */
+	PROBE_STATUS_STOPPED,  /* needs START STOP UNIT */
+	PROBE_STATUS_FATAL,   /* fatal: ->error */
 };
 
-struct probe_judgement {
-	enum probe_answer answer;
+struct probe_command_result {
+	enum probe_status answer;
 	uint64_t at_ms;            /* valid for RETRY */
 	enum dsm_alua_state state; /* valid for INACTIVE */
 	int error;                 /* negative errno; valid unless GOOD or RETRY */
@@ -28,11 +28,11 @@ struct probe_judgement {
  * Classify @event, a DSM_PROBE_RESULT. Updates @attempts and adds to @events.
  * @deadline_ms: temporary conditions are retried until this time
  */
-struct probe_judgement probe_judge(const struct dsm_probe_event *event, uint64_t deadline_ms,
+struct probe_command_result probe_classify(const struct dsm_probe_event *event, uint64_t deadline_ms,
 				   struct dsm_attempts *attempts, uint32_t *events);
 
 /** Write "step: response" to @fault and return the result's error. */
-int probe_fault(const struct probe_judgement *judgement, const struct dsm_outcome *outcome,
+int probe_fault(const struct probe_command_result *judgement, const struct dsm_outcome *outcome,
 		const char *step, struct fault *fault);
 
 /**
@@ -41,8 +41,8 @@ int probe_fault(const struct probe_judgement *judgement, const struct dsm_outcom
  * Returns DSM_PROBE_SEND if the next command is due, DSM_PROBE_DONE if a result must be processed,
  * and otherwise the final action. The caller must always call series_on_action() afterwards.
  */
-int series_take(struct dsm_series *series, const struct dsm_probe_event *event);
+int series_on_event(struct dsm_series *series, const struct dsm_probe_event *event);
 /** Wait until @at_ms. Returns DSM_PROBE_SLEEP. */
 int series_sleep(struct dsm_series *series, uint64_t at_ms);
 /** Record @action, the action or negative errno that results from the event, and return it. */
-int series_end(struct dsm_series *series, int action);
+int series_on_action(struct dsm_series *series, int action);

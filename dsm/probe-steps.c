@@ -156,23 +156,23 @@ static int accept_inquiry(struct dsm_probe *probe, const uint8_t *data, size_t l
 	if (inquiry.product.device_type != 0)
 		return fault_set(fault, -ENOTSUP, "INQUIRY: device type %02xh is no disk",
 				 inquiry.product.device_type);
-	if (dsm_product_manages(&inquiry.product) && !probe->config.management_units)
+	if (dsm_product_is_management(&inquiry.product) && !probe->config.management_luns)
 		return fault_set(fault, -ENOTSUP, "INQUIRY: %s is for managing the array",
 				 inquiry.product.product);
-	return PROBE_STEP_TAKEN;
+	return PROBE_STEP_ACCEPTED;
 }
 
 static int accept_capacity(struct dsm_probe *probe, const uint8_t *data, size_t length,
 			   struct fault *fault)
 {
-	struct dsm_unit *unit = &probe->unit;
+	struct dsm_lun *lun = &probe->unit;
 	const bool sixteen = probe->step == DSM_PROBE_STEP_CAPACITY_16;
 	const int result =
-		sixteen ? scsi_capacity_16_decode(data, length, &unit->geometry, &unit->limits) :
-			  scsi_capacity_10_decode(data, length, &unit->geometry);
+		sixteen ? scsi_capacity_16_decode(data, length, &lun->geometry, &lun->limits) :
+			  scsi_capacity_10_decode(data, length, &lun->geometry);
 
 	if (result == 0)
-		return PROBE_STEP_TAKEN;
+		return PROBE_STEP_ACCEPTED;
 	if (result == -EPROTO && sixteen)
 		return PROBE_STEP_SKIPPED;
 	if (result == -EPROTO)
@@ -195,7 +195,7 @@ static int accept_mode(struct dsm_probe *probe, const uint8_t *data, size_t leng
 	probe->unit.limits.fua = mode.fua;
 	if (mode.has_cache)
 		probe->unit.limits.write_cache = mode.write_cache;
-	return PROBE_STEP_TAKEN;
+	return PROBE_STEP_ACCEPTED;
 }
 
 static int accept_port_groups(struct dsm_probe *probe, const uint8_t *data, size_t length)
@@ -208,7 +208,7 @@ static int accept_port_groups(struct dsm_probe *probe, const uint8_t *data, size
 	if (count <= 0)
 		return PROBE_STEP_SKIPPED;
 	scsi_rtpg_apply(groups, (size_t)count, transition_ms, &probe->unit.port);
-	return PROBE_STEP_TAKEN;
+	return PROBE_STEP_ACCEPTED;
 }
 
 static int accept_page(struct dsm_probe *probe, const uint8_t *data, size_t length)
@@ -253,7 +253,7 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	case DSM_PROBE_STEP_VPD_B1:
 	case DSM_PROBE_STEP_VPD_B2:
 		return accept_page(probe, data, length) < 0 ? PROBE_STEP_SKIPPED :
-							      PROBE_STEP_TAKEN;
+							      PROBE_STEP_ACCEPTED;
 	case DSM_PROBE_STEP_CAPACITY_16:
 	case DSM_PROBE_STEP_CAPACITY_10:
 		return accept_capacity(probe, data, length, fault);
@@ -264,18 +264,18 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	case DSM_PROBE_STEP_RTPG:
 		return accept_port_groups(probe, data, length);
 	case DSM_PROBE_STEP_READY: /* success overrides a state from earlier sense data */
-		probe_set_ghost(probe, DSM_ALUA_OPTIMIZED);
+		probe_set_sensed_state(probe, DSM_ALUA_OPTIMIZED);
 		break;
 	case DSM_PROBE_STEP_DRAIN:
 	case DSM_PROBE_STEP_START:
 	case DSM_PROBE_STEP_END:
 		break;
 	}
-	return PROBE_STEP_TAKEN;
+	return PROBE_STEP_ACCEPTED;
 }
 
 /* If page 00h is unavailable, still try the two identification pages. */
-static uint32_t wanted_pages(const struct dsm_probe *probe)
+static uint32_t pages_to_read(const struct dsm_probe *probe)
 {
 	const uint32_t identity = SCSI_VPD_83 | SCSI_VPD_80;
 
@@ -296,7 +296,7 @@ static enum dsm_probe_step next_page(const struct dsm_probe *probe, enum dsm_pro
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
-		if (order[i].step > after && (wanted_pages(probe) & order[i].page))
+		if (order[i].step > after && (pages_to_read(probe) & order[i].page))
 			return order[i].step;
 	}
 	return DSM_PROBE_STEP_CAPACITY_16;
@@ -345,7 +345,7 @@ enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_pro
 	return DSM_PROBE_STEP_END;
 }
 
-enum dsm_probe_step probe_step_foreseen(const struct dsm_probe *probe, enum dsm_probe_step step)
+enum dsm_probe_step probe_step_predict(const struct dsm_probe *probe, enum dsm_probe_step step)
 {
 	/*
 	 * The steps after page 00h depend on its content. RTPG depends on page 83h, but is
@@ -358,7 +358,7 @@ enum dsm_probe_step probe_step_foreseen(const struct dsm_probe *probe, enum dsm_
 	return probe_step_after(probe, step, true);
 }
 
-void probe_set_ghost(struct dsm_probe *probe, enum dsm_alua_state state)
+void probe_set_sensed_state(struct dsm_probe *probe, enum dsm_alua_state state)
 {
 	if (!probe->unit.port.alua)
 		probe->unit.port.state = state;
@@ -366,12 +366,12 @@ void probe_set_ghost(struct dsm_probe *probe, enum dsm_alua_state state)
 
 void probe_finish(struct dsm_probe *probe)
 {
-	struct dsm_unit *unit = &probe->unit;
-	struct dsm_limits *limits = &unit->limits;
+	struct dsm_lun *lun = &probe->unit;
+	struct dsm_limits *limits = &lun->limits;
 
-	if (!unit->identity.wwid[0]) /* no page 80h: use page 83h alone */
+	if (!lun->identity.wwid[0]) /* no page 80h: use page 83h alone */
 		dsm_identity_decode(probe->page_83, probe->page_83_length, NULL, 0,
-				    unit->product.vendor, unit->product.product, &unit->identity);
+				    lun->product.vendor, lun->product.product, &lun->identity);
 	/* Before page B2h existed, LBPME and a limit in page B0h implied UNMAP support. */
 	if (!(probe->pages & SCSI_VPD_B2))
 		limits->unmap = limits->provisioned && limits->max_unmap_blocks;

@@ -8,7 +8,7 @@
 
 enum probe_step_result {
 	PROBE_STEP_SKIPPED, /* unusable response; the step is optional or has a fallback */
-	PROBE_STEP_TAKEN,
+	PROBE_STEP_ACCEPTED,
 };
 
 /** Build the command for @step. The caller sets the timeout. */
@@ -26,8 +26,8 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_probe_step step,
 				     bool taken);
 /** Predict the step after @step while @probe->step is outstanding. STEP_END if unpredictable. */
-enum dsm_probe_step probe_step_foreseen(const struct dsm_probe *probe, enum dsm_probe_step step);
+enum dsm_probe_step probe_step_predict(const struct dsm_probe *probe, enum dsm_probe_step step);
 /** Set the ALUA state that sense data implies, unless RTPG has reported one. */
-void probe_set_ghost(struct dsm_probe *probe, enum dsm_alua_state state);
+void probe_set_sensed_state(struct dsm_probe *probe, enum dsm_alua_state state);
 /** Complete ->unit after the last step: derive the WWID if needed, and the UNMAP limits. */
 void probe_finish(struct dsm_probe *probe);

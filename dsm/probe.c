@@ -13,7 +13,7 @@ const struct dsm_probe_config dsm_probe_defaults = {
 };
 
 /* Discard everything read so far, because it may belong to a different LUN. */
-static void forget_unit(struct dsm_probe *probe)
+static void reset_lun_data(struct dsm_probe *probe)
 {
 	memset(&probe->unit, 0, sizeof(probe->unit));
 	probe->unit.limits.write_cache = true; /* unless MODE SENSE reports otherwise */
@@ -25,7 +25,7 @@ void dsm_probe_init(struct dsm_probe *probe, const struct dsm_probe_config *conf
 {
 	memset(probe, 0, sizeof(*probe));
 	probe->config = config ? *config : dsm_probe_defaults;
-	forget_unit(probe);
+	reset_lun_data(probe);
 }
 
 static int send_command(struct dsm_probe *probe, struct fault *fault)
@@ -57,17 +57,17 @@ static int try_again(struct dsm_probe *probe, const struct dsm_probe_event *even
 }
 
 /* Whether the probe may continue although the LUN did not execute this command. */
-static bool may_skip(const struct dsm_probe *probe, enum probe_answer answer)
+static bool may_skip(const struct dsm_probe *probe, enum probe_status answer)
 {
 	if (probe->step == DSM_PROBE_STEP_DRAIN || probe->step == DSM_PROBE_STEP_READY)
-		return answer == PROBE_ANSWER_CONFLICT || answer == PROBE_ANSWER_GHOST;
+		return answer == PROBE_STATUS_CONFLICT || answer == PROBE_STATUS_INACTIVE;
 	/*
 	 * A standby port need not report the size. SPC-4, "Standby state". LIO also denies it to
 	 * unregistered nexuses while an exclusive access reservation is held.
 	 */
 	if (probe->step == DSM_PROBE_STEP_CAPACITY_16 || probe->step == DSM_PROBE_STEP_CAPACITY_10)
-		return answer == PROBE_ANSWER_GHOST ||
-		       (answer == PROBE_ANSWER_CONFLICT && probe->config.register_first);
+		return answer == PROBE_STATUS_INACTIVE ||
+		       (answer == PROBE_STATUS_CONFLICT && probe->config.register_first);
 	return probe_step_optional(probe->step);
 }
 
@@ -75,58 +75,58 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 		     struct fault *fault)
 {
 	const uint64_t deadline_ms = probe->series.begun_ms + probe->config.ready_timeout_ms;
-	const struct probe_judgement judgement =
-		probe_judge(event, deadline_ms, &probe->attempts, &probe->events);
+	const struct probe_command_result result =
+		probe_classify(event, deadline_ms, &probe->attempts, &probe->events);
 	const char *name = dsm_probe_step_name(probe->step);
 	int error;
 
-	switch (judgement.answer) {
-	case PROBE_ANSWER_AGAIN:
-		if ((judgement.rule->events & DSM_EVENT_IDENT_FIRST) &&
+	switch (result.answer) {
+	case PROBE_STATUS_RETRY:
+		if ((result.rule->events & DSM_EVENT_IDENT_FIRST) &&
 		    probe->step != DSM_PROBE_STEP_DRAIN) {
-			forget_unit(probe);
+			reset_lun_data(probe);
 			return go_to(probe, DSM_PROBE_STEP_DRAIN, fault);
 		}
 		/*
 		 * The LUN may accept only one command at a time. A unit attention does not imply
 		 * that.
 		 */
-		probe->singly |= event->outcome.sense.key != SCSI_KEY_UNIT_ATTENTION;
-		return try_again(probe, event, judgement.at_ms, fault);
-	case PROBE_ANSWER_BROKEN:
-		return probe_fault(&judgement, &event->outcome, name, fault);
-	case PROBE_ANSWER_STOPPED:
-		if (!probe->config.allow_start || probe->started_unit)
-			return probe_fault(&judgement, &event->outcome, name, fault);
-		probe->started_unit = true;
+		probe->no_pipelining |= event->outcome.sense.key != SCSI_KEY_UNIT_ATTENTION;
+		return try_again(probe, event, result.at_ms, fault);
+	case PROBE_STATUS_FATAL:
+		return probe_fault(&result, &event->outcome, name, fault);
+	case PROBE_STATUS_STOPPED:
+		if (!probe->config.allow_start || probe->start_sent)
+			return probe_fault(&result, &event->outcome, name, fault);
+		probe->start_sent = true;
 		return go_to(probe, DSM_PROBE_STEP_START, fault);
-	case PROBE_ANSWER_GHOST:
-		probe_set_ghost(probe, judgement.state);
+	case PROBE_STATUS_INACTIVE:
+		probe_set_sensed_state(probe, result.state);
 		/* fall through */
-	case PROBE_ANSWER_CONFLICT:
-	case PROBE_ANSWER_REFUSED:
-		if (probe_step_has_substitute(probe->step) || may_skip(probe, judgement.answer))
+	case PROBE_STATUS_CONFLICT:
+	case PROBE_STATUS_REFUSED:
+		if (probe_step_has_substitute(probe->step) || may_skip(probe, result.answer))
 			return go_to(probe, probe_step_after(probe, probe->step, false), fault);
-		return probe_fault(&judgement, &event->outcome, name, fault);
-	case PROBE_ANSWER_GOOD:
+		return probe_fault(&result, &event->outcome, name, fault);
+	case PROBE_STATUS_GOOD:
 		break;
 	}
 	error = probe_step_accept(probe, event->data, event->data_length, fault);
 	if (error < 0)
 		return error;
-	return go_to(probe, probe_step_after(probe, probe->step, error == PROBE_STEP_TAKEN), fault);
+	return go_to(probe, probe_step_after(probe, probe->step, error == PROBE_STEP_ACCEPTED), fault);
 }
 
 int dsm_probe_handle(struct dsm_probe *probe, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
-	int action = series_take(&probe->series, event);
+	int action = series_on_event(&probe->series, event);
 
 	if (action == DSM_PROBE_SEND)
 		action = send_command(probe, fault);
 	else if (action == DSM_PROBE_DONE)
 		action = on_result(probe, event, fault);
-	return series_end(&probe->series, action);
+	return series_on_action(&probe->series, action);
 }
 
 size_t dsm_probe_ahead(const struct dsm_probe *probe, struct dsm_probe_command *commands,
@@ -135,10 +135,10 @@ size_t dsm_probe_ahead(const struct dsm_probe *probe, struct dsm_probe_command *
 	enum dsm_probe_step step = probe->step;
 	size_t count;
 
-	if (!probe->series.busy || probe->singly || step == DSM_PROBE_STEP_START)
+	if (!probe->series.busy || probe->no_pipelining || step == DSM_PROBE_STEP_START)
 		return 0;
 	for (count = 0; count < max; count++) {
-		step = probe_step_foreseen(probe, step);
+		step = probe_step_predict(probe, step);
 		if (step == DSM_PROBE_STEP_END)
 			break;
 		probe_step_build(step, &commands[count]);

@@ -22,8 +22,8 @@ static const struct dsm_quirks families[] = {
 		.vendor = "LIO-ORG",
 		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
 		.no_ordered = true,
-		.checks_late = true,
-		.hides_kept = true,
+		.checks_at_execution = true,
+		.hides_aptpl_keys = true,
 	},
 	/* tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may crash. */
 	{
@@ -38,7 +38,7 @@ static const struct dsm_quirks families[] = {
 };
 
 /* A short vendor ID is padded with spaces, or by LIO before Linux 5.0 with a NUL byte. */
-static bool names_vendor(const struct dsm_identity *identity, const struct dsm_designator *designator,
+static bool designator_has_vendor(const struct dsm_identity *identity, const struct dsm_designator *designator,
 			 const char *vendor)
 {
 	const uint8_t *field = dsm_designator_bytes(identity, designator);
@@ -49,7 +49,7 @@ static bool names_vendor(const struct dsm_identity *identity, const struct dsm_d
 	       (length == VENDOR_SIZE || field[length] == ' ' || field[length] == '\0');
 }
 
-static bool is_of(const struct dsm_quirks *family, const struct dsm_identity *identity,
+static bool matches_family(const struct dsm_quirks *family, const struct dsm_identity *identity,
 		  const char *vendor)
 {
 	if (family->wwid && strncmp(identity->wwid, family->wwid, strlen(family->wwid)) == 0)
@@ -57,7 +57,7 @@ static bool is_of(const struct dsm_quirks *family, const struct dsm_identity *id
 	if (!family->vendor)
 		return false;
 	for (size_t i = 0; i < identity->count; i++)
-		if (names_vendor(identity, &identity->designators[i], family->vendor))
+		if (designator_has_vendor(identity, &identity->designators[i], family->vendor))
 			return true;
 	return strcmp(vendor, family->vendor) == 0;
 }
@@ -67,12 +67,12 @@ const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const c
 	static const struct dsm_quirks none;
 
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
-		if (is_of(&families[i], identity, vendor))
+		if (matches_family(&families[i], identity, vendor))
 			return &families[i];
 	return &none;
 }
 
-bool dsm_product_manages(const struct dsm_product *product)
+bool dsm_product_is_management(const struct dsm_product *product)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
 		if (families[i].manager && strcmp(product->product, families[i].manager) == 0)

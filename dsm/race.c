@@ -7,38 +7,38 @@
 /* ---- choosing the next LUN ---- */
 
 /* Wait for all keys to be read: if this node is already fenced on a LUN, it has lost. */
-static bool is_awaited(const struct dsm_race_unit *unit, uint64_t waited_ms)
+static bool is_reading(const struct dsm_fence_order_lun *lun, uint64_t waited_ms)
 {
-	return unit->turn == DSM_RESERVATION_TURN_LOOKS &&
-	       waited_ms < (unit->reached ? DSM_RACE_ANSWER_MS : DSM_RACE_PATIENCE_MS);
+	return lun->turn == DSM_FENCE_PHASE_READING &&
+	       waited_ms < (lun->reached ? DSM_FENCE_RESPONSE_MS : DSM_FENCE_NO_PATH_MS);
 }
 
-static bool is_taking(const struct dsm_race_unit *unit, uint64_t waited_ms, uint64_t patience_ms)
+static bool is_preempting(const struct dsm_fence_order_lun *lun, uint64_t waited_ms, uint64_t timeout_ms)
 {
-	return unit->turn == DSM_RESERVATION_TURN_TAKES && unit->reached &&
-	       waited_ms < unit->gone_ms + patience_ms;
+	return lun->turn == DSM_FENCE_PHASE_PREEMPTING && lun->reached &&
+	       waited_ms < lun->gone_ms + timeout_ms;
 }
 
-static bool one_hangs(const struct dsm_race_unit *units, size_t count, uint64_t waited_ms)
+static bool any_lun_hangs(const struct dsm_fence_order_lun *luns, size_t count, uint64_t waited_ms)
 {
 	for (size_t i = 0; i < count; i++)
-		if (units[i].turn == DSM_RESERVATION_TURN_TAKES && units[i].reached &&
-		    !is_taking(&units[i], waited_ms, DSM_RACE_ANSWER_MS))
+		if (luns[i].turn == DSM_FENCE_PHASE_PREEMPTING && luns[i].reached &&
+		    !is_preempting(&luns[i], waited_ms, DSM_FENCE_RESPONSE_MS))
 			return true;
 	return false;
 }
 
-size_t dsm_race_next(const struct dsm_race_unit *units, size_t count, uint64_t waited_ms, bool won)
+size_t dsm_fence_order_next(const struct dsm_fence_order_lun *luns, size_t count, uint64_t waited_ms, bool won)
 {
-	const uint64_t patience_ms = one_hangs(units, count, waited_ms) ? DSM_RACE_PATIENCE_MS
-									: DSM_RACE_ANSWER_MS;
+	const uint64_t timeout_ms = any_lun_hangs(luns, count, waited_ms) ? DSM_FENCE_NO_PATH_MS
+									: DSM_FENCE_RESPONSE_MS;
 	size_t next = count;
 
 	for (size_t i = count; i-- > 0;) {
-		if (is_awaited(&units[i], waited_ms) ||
-		    (is_taking(&units[i], waited_ms, patience_ms) && !won))
+		if (is_reading(&luns[i], waited_ms) ||
+		    (is_preempting(&luns[i], waited_ms, timeout_ms) && !won))
 			return count;
-		if (units[i].turn == DSM_RESERVATION_TURN_WAITS)
+		if (luns[i].turn == DSM_FENCE_PHASE_WAITING)
 			next = i;
 	}
 	return next;
@@ -46,7 +46,7 @@ size_t dsm_race_next(const struct dsm_race_unit *units, size_t count, uint64_t w
 
 /* ---- deciding the winner if LUNs are missing ---- */
 
-void dsm_race_count(struct dsm_race_result *result, const char *wwid, bool fenced)
+void dsm_fence_order_count(struct dsm_fence_order_result *result, const char *wwid, bool fenced)
 {
 	char *first = fenced ? result->first_fenced : result->first_missing;
 
@@ -58,7 +58,7 @@ void dsm_race_count(struct dsm_race_result *result, const char *wwid, bool fence
 		snprintf(first, sizeof(result->first_fenced), "%s", wwid);
 }
 
-bool dsm_race_decides(const struct dsm_race_result *result)
+bool dsm_fence_order_won(const struct dsm_fence_order_result *result)
 {
 	return result->fenced > result->missing ||
 	       (result->fenced == result->missing &&

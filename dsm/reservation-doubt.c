@@ -14,47 +14,47 @@
 
 #define UNCOUNTED_MAX 2 /* some LUNs do not increment PRGENERATION for a re-registration */
 
-void reservation_settle_recents(struct dsm_reservation *unit)
+void reservation_confirm_all(struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		nexus->elder |= nexus->recent + nexus->carried > 0 &&
+		nexus->anchor_port |= nexus->unconfirmed_regs + nexus->carried > 0 &&
 				nexus->registration == DSM_REGISTRATION_YES;
 		nexus->shown = false;
-		nexus->recent = 0;
+		nexus->unconfirmed_regs = 0;
 		nexus->carried = 0;
 	}
-	unit->recent_gone = 0;
-	unit->inherited = 0;
-	unit->made = 0;
-	unit->stirred = unit->missed = false;
+	pr->unconfirmed_removed = 0;
+	pr->inherited = 0;
+	pr->made = 0;
+	pr->offset_changed = pr->missed = false;
 }
 
-void reservation_settle_answered(struct dsm_reservation *unit)
+void reservation_confirm_completed(struct dsm_reservation *pr)
 {
 	/* For removed paths and previous daemons, it is unknown whether a REGISTER is pending. */
-	if (unit->recent_gone + unit->inherited == 0 && !reservation_awaits_key(unit))
-		reservation_settle_recents(unit);
+	if (pr->unconfirmed_removed + pr->inherited == 0 && !reservation_register_pending(pr))
+		reservation_confirm_all(pr);
 }
 
-uint32_t reservation_count_recents(const struct dsm_reservation *unit)
+uint32_t reservation_count_unconfirmed(const struct dsm_reservation *pr)
 {
-	uint32_t recents = unit->recent_gone + unit->inherited;
+	uint32_t unconfirmed = pr->unconfirmed_removed + pr->inherited;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		recents += unit->nexuses[i].recent + unit->nexuses[i].carried;
-	return recents;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		unconfirmed += pr->nexuses[i].unconfirmed_regs + pr->nexuses[i].carried;
+	return unconfirmed;
 }
 
 /* Count the pending REGISTERs, which may be executed at any time, even after a fence. */
-static uint32_t count_late(const struct dsm_reservation *unit)
+static uint32_t count_pending(const struct dsm_reservation *pr)
 {
 	uint32_t late = 0;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		late += unit->nexuses[i].late &&
-			unit->nexuses[i].recent + unit->nexuses[i].carried == 0;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		late += pr->nexuses[i].late &&
+			pr->nexuses[i].unconfirmed_regs + pr->nexuses[i].carried == 0;
 	return late;
 }
 
@@ -76,150 +76,150 @@ static uint64_t port_of(const struct dsm_reservation_path *path)
 }
 
 /* Choose an anchor port other than @except. Prefer the current one, which saves a disk write. */
-static uint64_t find_elder(const struct dsm_reservation *unit, uint64_t but)
+static uint64_t find_anchor_port(const struct dsm_reservation *pr, uint64_t except)
 {
-	if (but == 0)
+	if (except == 0)
 		return 0;
-	if (unit->record.elder != 0 && unit->record.elder != but)
-		return unit->record.elder;
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].elder && port_of(&unit->nexuses[i].path) != but)
-			return port_of(&unit->nexuses[i].path);
-	return unit->elder == but ? 0 : unit->elder;
+	if (pr->record.anchor_port != 0 && pr->record.anchor_port != except)
+		return pr->record.anchor_port;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].anchor_port && port_of(&pr->nexuses[i].path) != except)
+			return port_of(&pr->nexuses[i].path);
+	return pr->anchor_port == except ? 0 : pr->anchor_port;
 }
 
-void reservation_see_elder(struct dsm_reservation *unit,
+void reservation_set_anchor(struct dsm_reservation *pr,
 			   const struct scsi_pr_registration *registration)
 {
 	if (registration->has_isid && !registration->all_target_ports)
-		unit->elder = port_number(registration->isid, registration->relative_port);
+		pr->anchor_port = port_number(registration->isid, registration->relative_port);
 }
 
-bool reservation_is_elder(const struct dsm_reservation *unit,
+bool reservation_is_anchor(const struct dsm_reservation *pr,
 			  const struct scsi_pr_registration *registration)
 {
-	const uint64_t elder = unit->inherited > 0 ? unit->record.elder : unit->elder;
+	const uint64_t anchor_port = pr->inherited > 0 ? pr->record.anchor_port : pr->anchor_port;
 
 	return registration->has_isid && !registration->all_target_ports &&
-	       port_number(registration->isid, registration->relative_port) == elder;
+	       port_number(registration->isid, registration->relative_port) == anchor_port;
 }
 
 /*
  * Without this record, a daemon that restarts before the next read would take the new key for an
  * old one.
  */
-bool reservation_note_doubt(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus)
+bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus)
 {
-	const uint32_t recents = reservation_count_recents(unit);
-	const uint64_t elder = find_elder(unit, port_of(&nexus->path));
+	const uint32_t unconfirmed = reservation_count_unconfirmed(pr);
+	const uint64_t anchor_port = find_anchor_port(pr, port_of(&nexus->path));
 
-	nexus->elder = false;
-	if (unit->elder == port_of(&nexus->path))
-		unit->elder = 0;
-	if (!unit->record.confirmed ||
-	    (unit->record.doubts > recents && unit->record.elder == elder))
+	nexus->anchor_port = false;
+	if (pr->anchor_port == port_of(&nexus->path))
+		pr->anchor_port = 0;
+	if (!pr->record.confirmed ||
+	    (pr->record.doubts > unconfirmed && pr->record.anchor_port == anchor_port))
 		return false;
-	unit->record.doubts = MAX_OF(unit->record.doubts, recents + 1);
-	unit->record.elder = elder;
-	unit->record.calm = unit->calm;
-	unit->unstored = true;
+	pr->record.doubts = MAX_OF(pr->record.doubts, unconfirmed + 1);
+	pr->record.anchor_port = anchor_port;
+	pr->record.calm = pr->calm;
+	pr->unstored = true;
 	return true;
 }
 
-bool reservation_forget_doubt(struct dsm_reservation *unit)
+bool reservation_clear_unconfirmed(struct dsm_reservation *pr)
 {
-	if (unit->record.doubts == 0 || reservation_count_recents(unit) > 0)
+	if (pr->record.doubts == 0 || reservation_count_unconfirmed(pr) > 0)
 		return false;
-	unit->record.doubts = 0;
-	unit->unstored = true;
+	pr->record.doubts = 0;
+	pr->unstored = true;
 	return true;
 }
 
-bool reservation_awaits_key(const struct dsm_reservation *unit)
+bool reservation_register_pending(const struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].late)
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].late)
 			return true;
 	return false;
 }
 
-uint32_t reservation_count_shown(const struct dsm_reservation *unit)
+uint32_t reservation_count_seen(const struct dsm_reservation *pr)
 {
 	uint32_t shown = 0;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		shown += unit->nexuses[i].shown;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		shown += pr->nexuses[i].shown;
 	return shown;
 }
 
-bool reservation_misses_shown(const struct dsm_reservation *unit)
+bool reservation_seen_key_missing(const struct dsm_reservation *pr)
 {
-	const bool complete = unit->facts.status_fresh && unit->facts.status_complete;
+	const bool complete = pr->facts.status_fresh && pr->facts.status_complete;
 
-	for (size_t i = 0; i < unit->nexus_count && complete; i++)
-		if (unit->nexuses[i].shown && !unit->nexuses[i].listed)
+	for (size_t i = 0; i < pr->nexus_count && complete; i++)
+		if (pr->nexuses[i].shown && !pr->nexuses[i].listed)
 			return true;
 	return false;
 }
 
-bool reservation_misses_made(const struct dsm_reservation *unit)
+bool reservation_new_key_missing(const struct dsm_reservation *pr)
 {
 	uint32_t late = 0;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		late += unit->nexuses[i].late;
-	return unit->missed && (unit->stirred || reservation_calm(unit) != unit->calm) &&
-	       unit->facts.own + unit->facts.old < unit->made + late;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		late += pr->nexuses[i].late;
+	return pr->missed && (pr->offset_changed || reservation_gen_offset(pr) != pr->calm) &&
+	       pr->facts.own + pr->facts.old < pr->made + late;
 }
 
-bool reservation_has_none(const struct dsm_reservation *unit)
+bool reservation_status_lacks_key(const struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &unit->facts;
+	const struct reservation_facts *facts = &pr->facts;
 
 	return facts->status_fresh && facts->ours == 0 &&
 	       (facts->twin || (facts->shown == 0 && facts->status_complete));
 }
 
-bool reservation_may_be_late(const struct dsm_reservation *unit)
+bool reservation_only_pending_keys(const struct dsm_reservation *pr)
 {
 	uint32_t late = 0;
 
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		const struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		const struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		if (unit->facts.status_fresh && nexus->listed && !nexus->late)
+		if (pr->facts.status_fresh && nexus->listed && !nexus->late)
 			return false;
 		late += nexus->late;
 	}
-	return unit->facts.own + unit->facts.old <= late;
+	return pr->facts.own + pr->facts.old <= late;
 }
 
-uint32_t reservation_count_sure(const struct dsm_reservation *unit)
+uint32_t reservation_count_registered(const struct dsm_reservation *pr)
 {
 	uint32_t sure = 0;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		sure += unit->nexuses[i].path.nexus != 0 && !unit->nexuses[i].old &&
-			unit->nexuses[i].registration == DSM_REGISTRATION_YES;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		sure += pr->nexuses[i].path.nexus != 0 && !pr->nexuses[i].old &&
+			pr->nexuses[i].registration == DSM_REGISTRATION_YES;
 	return sure;
 }
 
-uint32_t reservation_calm(const struct dsm_reservation *unit)
+uint32_t reservation_gen_offset(const struct dsm_reservation *pr)
 {
-	return unit->facts.generation - unit->facts.total + unit->asked;
+	return pr->facts.generation - pr->facts.total + pr->asked;
 }
 
-void reservation_count_asked(struct dsm_reservation *unit)
+void reservation_note_reregister(struct dsm_reservation *pr)
 {
-	unit->asked++;
-	unit->undisturbed++;
+	pr->asked++;
+	pr->expected_offset++;
 }
 
 /* Whether the unconfirmed and pending registrations could account for all entries of our key. */
-static bool is_few(const struct dsm_reservation *unit)
+static bool may_all_be_new(const struct dsm_reservation *pr)
 {
-	return unit->facts.own + unit->facts.old <=
-	       reservation_count_recents(unit) + count_late(unit);
+	return pr->facts.own + pr->facts.old <=
+	       reservation_count_unconfirmed(pr) + count_pending(pr);
 }
 
 /*
@@ -227,37 +227,37 @@ static bool is_few(const struct dsm_reservation *unit)
  * it. If the LUN supports READ FULL STATUS, use that instead of counting, because other nodes can
  * register several ports with one command, and a node with a duplicate ID has the same key.
  */
-bool reservation_is_doubtful(const struct dsm_reservation *unit)
+bool reservation_may_be_fenced(const struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &unit->facts;
-	const uint32_t recents = reservation_count_recents(unit);
-	const uint32_t uncounted = unit->calm - reservation_calm(unit);
+	const struct reservation_facts *facts = &pr->facts;
+	const uint32_t unconfirmed = reservation_count_unconfirmed(pr);
+	const uint32_t uncounted = pr->calm - reservation_gen_offset(pr);
 	/* If the list is truncated, a missing reservation shows that the LUN lost all keys. */
-	const bool forgotten = facts->cut && recents > 0 && unit->record.type != SCSI_PR_TYPE_NONE &&
+	const bool keys_lost = facts->cut && unconfirmed > 0 && pr->record.type != SCSI_PR_TYPE_NONE &&
 			       facts->reservation.type == SCSI_PR_TYPE_NONE;
-	const bool disturbed = unit->restarted || unit->alarm || forgotten ||
-			       uncounted > (facts->cut || recents == 0 ? UNCOUNTED_MAX : 0);
+	const bool disturbed = pr->restarted || pr->alarm || keys_lost ||
+			       uncounted > (facts->cut || unconfirmed == 0 ? UNCOUNTED_MAX : 0);
 
-	if (!unit->record.confirmed || (recents + count_late(unit) == 0 && !facts->cut))
+	if (!pr->record.confirmed || (unconfirmed + count_pending(pr) == 0 && !facts->cut))
 		return false;
-	return unit->support.status == SUPPORT_YES && recents > 0
-		       ? is_few(unit) || disturbed
-		       : is_few(unit) && disturbed;
+	return pr->support.status == SUPPORT_YES && unconfirmed > 0
+		       ? may_all_be_new(pr) || disturbed
+		       : may_all_be_new(pr) && disturbed;
 }
 
 /* Test a path that was registered earlier. Returns true if the test was sent or must wait. */
-static bool ask_witness(struct dsm_reservation *unit)
+static bool test_earlier_path(struct dsm_reservation *pr)
 {
 	bool waits = false;
 
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (nexus->path.nexus == 0 || nexus->registration == DSM_REGISTRATION_NO ||
-		    nexus->recent + nexus->carried > 0 || nexus->late || nexus->old)
+		    nexus->unconfirmed_regs + nexus->carried > 0 || nexus->late || nexus->old)
 			continue;
-		if (reservation_ready(unit, nexus)) {
-			reservation_send(unit, STEP_WITNESS, nexus);
+		if (reservation_ready(pr, nexus)) {
+			reservation_send(pr, STEP_CHECK_FENCED, nexus);
 			return true;
 		}
 		waits = true;
@@ -269,78 +269,78 @@ static bool ask_witness(struct dsm_reservation *unit)
  * A PREEMPT removes our key from all paths. If one path has it and another has lost it, the first
  * was registered afterwards, perhaps by a command from a previous daemon.
  */
-bool reservation_ask_unlisted(struct dsm_reservation *unit)
+bool reservation_test_unlisted(struct dsm_reservation *pr)
 {
-	if (!unit->alarm || !unit->facts.status_fresh || !unit->facts.status_complete)
+	if (!pr->alarm || !pr->facts.status_fresh || !pr->facts.status_complete)
 		return false;
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (!nexus->confirmed || nexus->old || nexus->listed)
 			continue;
-		if (reservation_ready(unit, nexus))
-			reservation_send(unit, STEP_WITNESS, nexus);
+		if (reservation_ready(pr, nexus))
+			reservation_send(pr, STEP_CHECK_FENCED, nexus);
 		return true;
 	}
 	return false;
 }
 
-static bool end_well(struct dsm_reservation *unit)
+static bool conclude_not_fenced(struct dsm_reservation *pr)
 {
-	reservation_settle_recents(unit);
-	reservation_end_doubt(unit);
+	reservation_confirm_all(pr);
+	reservation_set_baseline(pr);
 	return true;
 }
 
-bool reservation_resolve_doubt(struct dsm_reservation *unit)
+bool reservation_check_fenced(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *reader = reservation_reader(unit, false);
+	struct dsm_reservation_nexus *reader = reservation_pick_nexus(pr, false);
 	/* then counting our key is meaningless */
-	const bool twin = unit->facts.status_fresh && unit->facts.twin;
+	const bool duplicate_id = pr->facts.status_fresh && pr->facts.twin;
 	bool held;
 
-	if (unit->support.status != SUPPORT_NO && !unit->facts.status_fresh) {
-		reservation_send(unit, STEP_STATUS, reader);
+	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
+		reservation_send(pr, STEP_STATUS, reader);
 		return false;
 	}
-	if (unit->facts.status_fresh &&
-	    (unit->facts.seniors > 0 ||
-	     (!unit->facts.status_complete && !is_few(unit) && !twin)))
-		return end_well(unit);
+	if (pr->facts.status_fresh &&
+	    (pr->facts.own_earlier > 0 ||
+	     (!pr->facts.status_complete && !may_all_be_new(pr) && !duplicate_id)))
+		return conclude_not_fenced(pr);
 	/*
 	 * If a key applies to all ports of a node, a new registration makes an old path pass too.
 	 */
-	if (unit->inherited == 0 && !twin &&
-	    (unit->facts.cut || unit->facts.own + unit->facts.old > unit->made) &&
-	    ask_witness(unit))
+	if (pr->inherited == 0 && !duplicate_id &&
+	    (pr->facts.cut || pr->facts.own + pr->facts.old > pr->made) &&
+	    test_earlier_path(pr))
 		return false;
-	held = unit->facts.cut && !unit->facts.status_fresh && reservation_is_held(unit);
+	held = pr->facts.cut && !pr->facts.status_fresh && reservation_is_held(pr);
 	/*
 	 * The new registrations are unknown. Removing all would release a reservation that other
 	 * nodes may rely on.
 	 */
-	if (held && unit->inherited > 0 && !unit->alarm)
-		return end_well(unit);
-	if (reservation_unregister_next(unit, true))
+	if (held && pr->inherited > 0 && !pr->alarm)
+		return conclude_not_fenced(pr);
+	if (reservation_unregister_next(pr, true))
 		return false;
 	/* All new registrations are gone, so the holder is older and was not preempted. */
 	if (held)
-		return !reservation_clean_up(unit) && end_well(unit);
-	reservation_fenced(unit);
+		return !reservation_clean_up(pr) && conclude_not_fenced(pr);
+	reservation_fenced(pr);
 	return true;
 }
 
-void reservation_end_doubt(struct dsm_reservation *unit)
+void reservation_set_baseline(struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		/* The pending REGISTER has been executed, and before any fence. */
 		nexus->late &= nexus->registration != DSM_REGISTRATION_YES &&
-			       !(unit->facts.status_fresh && nexus->listed);
+			       !(pr->facts.status_fresh && nexus->listed);
 	}
-	unit->stirred |= unit->calm != reservation_calm(unit);
-	unit->calm = reservation_calm(unit);
-	unit->alarm = false;
-	unit->restarted = false;
+	pr->offset_changed |= pr->calm != reservation_gen_offset(pr);
+	pr->calm = reservation_gen_offset(pr);
+	pr->alarm = false;
+	pr->restarted = false;
 }

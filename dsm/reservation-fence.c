@@ -4,7 +4,7 @@
 
 #include "reservation-internal.h"
 
-#define ENDS_MAX 4 /* limit on failed resets or flushes; each tries another path if possible */
+#define ABORT_ATTEMPTS_MAX 4 /* limit on failed resets or flushes; each tries another path if possible */
 
 /*
  * The peer key is gone; make sure that the peer's commands have finished too. They have if this
@@ -12,50 +12,50 @@
  * failed before terminating them. With ->checks_at_execution, the remaining commands are in the
  * backing device's queue, and a completed flush shows that this queue is making progress.
  */
-static bool is_out(struct dsm_reservation *unit, struct dsm_reservation_nexus *through)
+static bool ensure_commands_finished(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
 {
-	const struct dsm_reservation_config *config = unit->config;
-	const struct reservation_errand *errand = &unit->errand;
+	const struct dsm_reservation_config *config = pr->config;
+	const struct reservation_request_state *request = &pr->cur_request;
 
-	if (errand->order.verb == DSM_RESERVATION_PREEMPT || errand->ended ||
-	    (config->abort == DSM_RESERVATION_ABORT_NONE && !config->checks_late))
+	if (request->order.verb == DSM_RESERVATION_PREEMPT || request->ended ||
+	    (config->abort == DSM_RESERVATION_ABORT_NONE && !config->checks_at_execution))
 		return true;
-	if (errand->failed_ends >= ENDS_MAX)
-		reservation_end(unit, -EIO, "its key is gone, but perhaps not its commands: %s",
-				config->checks_late ? "the unit did not flush"
+	if (request->failed_aborts >= ABORT_ATTEMPTS_MAX)
+		reservation_end(pr, -EIO, "its key is gone, but perhaps not its commands: %s",
+				config->checks_at_execution ? "the unit did not flush"
 						    : "the unit refused a reset");
 	else
-		reservation_send_change(unit, config->checks_late ? STEP_FLUSH : STEP_RESET,
+		reservation_send_change(pr, config->checks_at_execution ? STEP_FLUSH : STEP_RESET,
 					through);
 	return false;
 }
 
-static enum reservation_step preempt_step(struct dsm_reservation *unit)
+static enum reservation_step preempt_step(struct dsm_reservation *pr)
 {
-	if (unit->errand.order.verb == DSM_RESERVATION_PREEMPT || unit->config->checks_late)
+	if (pr->cur_request.order.verb == DSM_RESERVATION_PREEMPT || pr->config->checks_at_execution)
 		return STEP_PREEMPT;
-	if (unit->support.abort != SUPPORT_NO)
+	if (pr->support.abort != SUPPORT_NO)
 		return STEP_PREEMPT_AND_ABORT;
-	return unit->config->abort == DSM_RESERVATION_ABORT_REQUIRE ? STEP_NONE : STEP_PREEMPT;
+	return pr->config->abort == DSM_RESERVATION_ABORT_REQUIRE ? STEP_NONE : STEP_PREEMPT;
 }
 
-static void send_preempt(struct dsm_reservation *unit, struct dsm_reservation_nexus *through)
+static void send_preempt(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
 {
-	const enum reservation_step step = preempt_step(unit);
+	const enum reservation_step step = preempt_step(pr);
 
 	if (step == STEP_NONE)
-		reservation_end(unit, -EOPNOTSUPP,
+		reservation_end(pr, -EOPNOTSUPP,
 				"the unit has no PREEMPT AND ABORT, and abort=require");
 	else
-		reservation_send_change(unit, step, through);
+		reservation_send_change(pr, step, through);
 }
 
-static struct dsm_reservation_nexus *find_refused(struct dsm_reservation *unit)
+static struct dsm_reservation_nexus *find_conflict_nexus(struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->errand.refused_on != 0 &&
-		    unit->nexuses[i].path.nexus == unit->errand.refused_on)
-			return &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->cur_request.conflict_nexus != 0 &&
+		    pr->nexuses[i].path.nexus == pr->cur_request.conflict_nexus)
+			return &pr->nexuses[i];
 	return NULL;
 }
 
@@ -64,90 +64,90 @@ static struct dsm_reservation_nexus *find_refused(struct dsm_reservation *unit)
  * keys of disconnected nodes. So send a PREEMPT anyway. It gets a conflict if the peer key does not
  * exist, but also if our own key is gone, so our key must then be verified.
  */
-static bool is_absent(struct dsm_reservation *unit, struct dsm_reservation_nexus *through)
+static bool ensure_key_removed(struct dsm_reservation *pr, struct dsm_reservation_nexus *through)
 {
-	struct dsm_reservation_nexus *refused = find_refused(unit);
+	struct dsm_reservation_nexus *refused = find_conflict_nexus(pr);
 
-	if (unit->errand.absent)
+	if (pr->cur_request.absent)
 		return true;
 	if (!refused)
-		send_preempt(unit, through);
-	else if (!reservation_ready(unit, refused))
+		send_preempt(pr, through);
+	else if (!reservation_ready(pr, refused))
 		return false;
-	else if (unit->support.status != SUPPORT_NO && !unit->facts.status_fresh)
-		reservation_send(unit, STEP_STATUS, refused);
-	else if (unit->facts.status_fresh && refused->listed)
-		unit->errand.absent = true;
+	else if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh)
+		reservation_send(pr, STEP_STATUS, refused);
+	else if (pr->facts.status_fresh && refused->listed)
+		pr->cur_request.absent = true;
 	else
-		reservation_send(unit, STEP_PROOF, refused);
-	return unit->errand.absent;
+		reservation_send(pr, STEP_CHECK_OWN_KEY, refused);
+	return pr->cur_request.absent;
 }
 
-static void end_preempt(struct dsm_reservation *unit, const char *victim)
+static void finish_preempt(struct dsm_reservation *pr, const char *peer)
 {
-	const struct reservation_errand *errand = &unit->errand;
+	const struct reservation_request_state *request = &pr->cur_request;
 	const bool certain =
-		errand->order.force || errand->order.verb == DSM_RESERVATION_PREEMPT;
+		request->order.force || request->order.verb == DSM_RESERVATION_PREEMPT;
 
 	/* The peer may still write with a key from before the cluster ID changed. */
-	if (unit->facts.disguised && !certain)
-		reservation_end(unit, -ENODATA,
+	if (pr->facts.peer_in_other_cluster && !certain)
+		reservation_end(pr, -ENODATA,
 				"%s has no key, but one with its node id has another cluster id: "
-				"`pathctl pr rekey` on every node", victim);
-	else if (!certain && reservation_may_hide(unit, errand->order.key))
-		reservation_end(unit, -ENODATA,
+				"`pathctl pr rekey` on every node", peer);
+	else if (!certain && reservation_may_hide(pr, request->order.key))
+		reservation_end(pr, -ENODATA,
 				"%s has no key that can be seen, but may have one again when it "
-				"comes back: --force if it is off", victim);
+				"comes back: --force if it is off", peer);
 	else
-		reservation_end(unit, 0, "%s has no key%s", victim, errand->met ? " any more" : "");
+		reservation_end(pr, 0, "%s has no key%s", peer, request->met ? " any more" : "");
 }
 
-bool reservation_preempt(struct dsm_reservation *unit)
+bool reservation_preempt(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *through = reservation_reader(unit, true);
-	char victim[32];
+	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
+	char peer[32];
 
 	if (!through)
 		return false;
-	reservation_describe(unit, unit->errand.order.key, victim);
-	if (unit->errand.order.key == unit->record.key) {
-		reservation_end(unit, -EBADE,
+	reservation_describe(pr, pr->cur_request.order.key, peer);
+	if (pr->cur_request.order.key == pr->record.key) {
+		reservation_end(pr, -EBADE,
 				"this node still has that key here: `pathctl pr rekey` first");
 		return false;
 	}
-	if (unit->errand.order.verb == DSM_RESERVATION_FENCE &&
-	    unit->facts.reservation.type == SCSI_PR_TYPE_NONE) {
-		reservation_end(unit, -EBADE,
-				"no reservation keeps %s out: `pathctl pr reserve` first", victim);
+	if (pr->cur_request.order.verb == DSM_RESERVATION_FENCE &&
+	    pr->facts.reservation.type == SCSI_PR_TYPE_NONE) {
+		reservation_end(pr, -EBADE,
+				"no reservation keeps %s out: `pathctl pr reserve` first", peer);
 		return false;
 	}
-	if (!unit->record.fenced_peer) {
-		unit->record.fenced_peer = true;
-		unit->unstored = true;
+	if (!pr->record.fenced_peer) {
+		pr->record.fenced_peer = true;
+		pr->unstored = true;
 		return true;
 	}
-	if (unit->errand.order.in_turn) {
-		unit->errand.ready = true;
+	if (pr->cur_request.order.await_proceed) {
+		pr->cur_request.ready = true;
 		return false;
 	}
-	unit->errand.met |= unit->facts.victim > 0;
-	if (unit->facts.victim > 0)
-		send_preempt(unit, through);
-	else if (is_absent(unit, through) && is_out(unit, through))
-		end_preempt(unit, victim);
+	pr->cur_request.met |= pr->facts.victim > 0;
+	if (pr->facts.victim > 0)
+		send_preempt(pr, through);
+	else if (ensure_key_removed(pr, through) && ensure_commands_finished(pr, through))
+		finish_preempt(pr, peer);
 	return false;
 }
 
-bool reservation_preempt_split(struct dsm_reservation *unit)
+bool reservation_preempt_split(struct dsm_reservation *pr)
 {
-	const enum dsm_reservation_verb verb = unit->errand.order.verb;
-	struct dsm_reservation_nexus *through = reservation_group_with_victim(unit);
+	const enum dsm_reservation_op verb = pr->cur_request.order.verb;
+	struct dsm_reservation_nexus *through = reservation_group_with_peer(pr);
 
-	if (through && unit->errand.order.in_turn)
-		unit->errand.ready = true;
+	if (through && pr->cur_request.order.await_proceed)
+		pr->cur_request.ready = true;
 	else if (through && (verb == DSM_RESERVATION_FENCE || verb == DSM_RESERVATION_PREEMPT))
-		send_preempt(unit, through);
+		send_preempt(pr, through);
 	else
-		reservation_end(unit, -EOPNOTSUPP, "%s", unit->reason);
+		reservation_end(pr, -EOPNOTSUPP, "%s", pr->reason);
 	return false;
 }

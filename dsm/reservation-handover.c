@@ -13,7 +13,7 @@
 
 #include "reservation-internal.h"
 
-#define LOOK_MS 1000U
+#define POLL_MS 1000U
 #define HANDOVER_MS 15000U /* pathd's limit on how long a leaving node waits */
 
 uint64_t reservation_vacant_key(uint64_t key)
@@ -26,144 +26,144 @@ static bool has_one_holder(const struct scsi_pr_reservation *reservation)
 	return scsi_pr_type_shared(reservation->type) && !scsi_pr_type_all_hold(reservation->type);
 }
 
-bool reservation_is_held(const struct dsm_reservation *unit)
+bool reservation_is_held(const struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &unit->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->facts.reservation;
 
-	return has_one_holder(present) && present->key == unit->record.key;
+	return has_one_holder(present) && present->key == pr->record.key;
 }
 
-bool reservation_is_vacant(const struct dsm_reservation *unit)
+bool reservation_is_vacant(const struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &unit->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->facts.reservation;
 
 	return has_one_holder(present) &&
-	       present->key == reservation_vacant_key(unit->record.key);
+	       present->key == reservation_vacant_key(pr->record.key);
 }
 
 /* Return the nexus with this number, or NULL if it is gone or in backoff. */
-static struct dsm_reservation_nexus *find_ready(struct dsm_reservation *unit, uint32_t number)
+static struct dsm_reservation_nexus *find_ready(struct dsm_reservation *pr, uint32_t number)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (number != 0 && unit->nexuses[i].path.nexus == number &&
-		    reservation_ready(unit, &unit->nexuses[i]))
-			return &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (number != 0 && pr->nexuses[i].path.nexus == number &&
+		    reservation_ready(pr, &pr->nexuses[i]))
+			return &pr->nexuses[i];
 	return NULL;
 }
 
 /* If the LUN does not report which path has our key, find out by re-registering it on each. */
-static bool look_for_key(struct dsm_reservation *unit)
+static bool find_registered_path(struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		if (nexus->registration != DSM_REGISTRATION_UNKNOWN || nexus->guess > GUESS_OURS ||
-		    !reservation_ready(unit, nexus))
+		if (nexus->registration != DSM_REGISTRATION_UNKNOWN || nexus->guess > GUESS_OWN ||
+		    !reservation_ready(pr, nexus))
 			continue;
-		reservation_send(unit, STEP_REGISTER_SAME, nexus);
+		reservation_send(pr, STEP_REGISTER_SAME, nexus);
 		return true;
 	}
 	return false;
 }
 
-bool reservation_hand_over(struct dsm_reservation *unit)
+bool reservation_hand_over(struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &unit->facts;
+	const struct reservation_facts *facts = &pr->facts;
 	/* A truncated list may hide further registrations of our key. */
-	const bool several = facts->cut ? !unit->swept : facts->own > 1;
-	struct dsm_reservation_nexus *through = reservation_reader(unit, true);
+	const bool several = facts->cut ? !pr->swept : facts->own > 1;
+	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 
-	if (!reservation_is_held(unit))
+	if (!reservation_is_held(pr))
 		return false;
-	if (!through && unit->support.status != SUPPORT_NO && !facts->status_fresh) {
-		through = reservation_reader(unit, false);
+	if (!through && pr->support.status != SUPPORT_NO && !facts->status_fresh) {
+		through = reservation_pick_nexus(pr, false);
 		if (through)
-			reservation_send(unit, STEP_STATUS, through);
+			reservation_send(pr, STEP_STATUS, through);
 		return through;
 	}
 	if (!through)
-		return look_for_key(unit);
+		return find_registered_path(pr);
 	/* The holding path is unknown. Preempt our own key, so that only one path has it. */
-	if (several && !unit->swept) {
-		unit->swept = true;
-		reservation_send(unit, STEP_MOVE, through);
+	if (several && !pr->swept) {
+		pr->swept = true;
+		reservation_send(pr, STEP_MOVE, through);
 		return true;
 	}
 	if (several) /* registrations that came later: the holder is the path chosen above */
-		through = find_ready(unit, unit->held_on);
+		through = find_ready(pr, pr->held_on);
 	if (through)
-		reservation_send(unit, STEP_VACATE, through);
+		reservation_send(pr, STEP_VACATE, through);
 	return through;
 }
 
-bool reservation_clean_up(struct dsm_reservation *unit)
+bool reservation_clean_up(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *vacated = find_ready(unit, unit->vacant_on);
+	struct dsm_reservation_nexus *vacated = find_ready(pr, pr->vacant_on);
 
-	if (!vacated || reservation_is_vacant(unit))
+	if (!vacated || reservation_is_vacant(pr))
 		return false;
-	unit->vacant_on = 0;
-	reservation_send(unit, STEP_ABANDON, vacated);
+	pr->vacant_on = 0;
+	reservation_send(pr, STEP_UNREGISTER_VACANT, vacated);
 	return true;
 }
 
-bool reservation_withdraw(struct dsm_reservation *unit)
+bool reservation_withdraw(struct dsm_reservation *pr)
 {
-	return reservation_clean_up(unit) ||
-	       (unit->facts.own > 0 && reservation_unregister_next(unit, true));
+	return reservation_clean_up(pr) ||
+	       (pr->facts.own > 0 && reservation_unregister_next(pr, true));
 }
 
-void reservation_on_vacated(struct dsm_reservation *unit, const struct dsm_reservation_nexus *nexus)
+void reservation_on_vacated(struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
 {
-	unit->vacant_on = nexus->path.nexus;
-	unit->vacant_until_ms =
-		unit->now_ms + MIN_OF(2 * unit->config->check_interval_ms + LOOK_MS, HANDOVER_MS);
+	pr->vacant_on = nexus->path.nexus;
+	pr->vacant_until_ms =
+		pr->now_ms + MIN_OF(2 * pr->config->check_interval_ms + POLL_MS, HANDOVER_MS);
 }
 
-bool reservation_is_awaiting_heir(struct dsm_reservation *unit)
+bool reservation_awaits_holder(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *vacated = find_ready(unit, unit->vacant_on);
-	const bool vacant = unit->facts.vacant > 0 || reservation_is_vacant(unit);
+	struct dsm_reservation_nexus *vacated = find_ready(pr, pr->vacant_on);
+	const bool vacant = pr->facts.vacant > 0 || reservation_is_vacant(pr);
 
-	if (unit->vacant_on == 0)
+	if (pr->vacant_on == 0)
 		return false;
 	/* Any remaining registration of our key belongs to a node with a duplicate ID. */
-	if (vacant && (unit->facts.peers + unit->facts.own > 0 || unit->facts.cut)) {
-		if (unit->now_ms < unit->vacant_until_ms)
+	if (vacant && (pr->facts.peers + pr->facts.own > 0 || pr->facts.cut)) {
+		if (pr->now_ms < pr->vacant_until_ms)
 			return true;
 		/* the peers are down, and will find the key when they return */
-		unit->vacant_on = 0;
+		pr->vacant_on = 0;
 		return false;
 	}
-	unit->vacant_on = 0;
+	pr->vacant_on = 0;
 	if (vacant && vacated)
-		reservation_send(unit, STEP_ABANDON, vacated);
+		reservation_send(pr, STEP_UNREGISTER_VACANT, vacated);
 	return vacant && vacated;
 }
 
-uint32_t reservation_count_abandoned(const struct dsm_reservation *unit)
+uint32_t reservation_count_abandoned(const struct dsm_reservation *pr)
 {
-	return unit->facts.peers == 0 && !unit->facts.cut ? unit->facts.vacant : 0;
+	return pr->facts.peers == 0 && !pr->facts.cut ? pr->facts.vacant : 0;
 }
 
-bool reservation_abandon_next(struct dsm_reservation *unit)
+bool reservation_abandon_next(struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count && reservation_count_abandoned(unit) > 0; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count && reservation_count_abandoned(pr) > 0; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (nexus->registration != DSM_REGISTRATION_UNKNOWN ||
-		    !reservation_ready(unit, nexus))
+		    !reservation_ready(pr, nexus))
 			continue;
-		reservation_send(unit, STEP_ABANDON, nexus);
+		reservation_send(pr, STEP_UNREGISTER_VACANT, nexus);
 		return true;
 	}
 	return false;
 }
 
-bool reservation_look_for_heir(struct dsm_reservation *unit)
+bool reservation_poll_holder(struct dsm_reservation *pr)
 {
-	if (unit->step != STEP_NONE || unit->now_ms < unit->read_ms + LOOK_MS)
+	if (pr->step != STEP_NONE || pr->now_ms < pr->read_ms + POLL_MS)
 		return false;
-	reservation_doubt(unit);
+	reservation_invalidate(pr);
 	return true;
 }

@@ -7,93 +7,93 @@
 #include "reservation-internal.h"
 
 /* Our key is gone. Determine whether this node was fenced or the LUN lost all keys. */
-static bool on_no_key(struct dsm_reservation *unit)
+static bool on_no_key(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_record *record = &unit->record;
-	const bool this_boot = strcmp(record->boot, unit->config->boot) == 0;
-	const bool lost = reservation_has_forgotten(unit);
+	struct dsm_reservation_record *record = &pr->record;
+	const bool this_boot = strcmp(record->boot, pr->config->boot) == 0;
+	const bool lost = reservation_lun_lost_keys(pr);
 
 	if (!lost && !this_boot) { /* fenced while the node was down: no I/O from then remains */
 		record->intent = DSM_RESERVATION_FENCED;
-		unit->unstored = true;
+		pr->unstored = true;
 		return true;
 	}
 	if (!lost) {
-		reservation_fenced(unit);
+		reservation_fenced(pr);
 		return true;
 	}
-	reservation_forget_nexuses(unit, DSM_REGISTRATION_NO);
-	unit->recognized = false;
+	reservation_reset_nexuses(pr, DSM_REGISTRATION_NO);
+	pr->own_key_verified = false;
 	record->intent = DSM_RESERVATION_LOST;
-	unit->unstored = true;
+	pr->unstored = true;
 	return true;
 }
 
 /* LOST is stored, so that a later registration of the same key is not taken for this node's. */
-bool reservation_on_lost(struct dsm_reservation *unit)
+bool reservation_on_lost(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_record *record = &unit->record;
-	const bool this_boot = strcmp(record->boot, unit->config->boot) == 0;
-	const bool none = unit->facts.own + unit->facts.old == 0 && !unit->facts.cut;
+	struct dsm_reservation_record *record = &pr->record;
+	const bool this_boot = strcmp(record->boot, pr->config->boot) == 0;
+	const bool none = pr->facts.own + pr->facts.old == 0 && !pr->facts.cut;
 
 	/*
 	 * Do not rejoin automatically if this node has fenced a peer, which could write until the
 	 * reservation is restored; if another cluster has claimed the LUN; or if APTPL is in use,
 	 * because this node may have been fenced by a node that has since left.
 	 */
-	if (unit->config->rejoin && !(record->fenced_peer && this_boot) && none &&
-	    unit->facts.strange == 0 && !reservation_keeps_keys(unit)) {
+	if (pr->config->rejoin && !(record->fenced_peer && this_boot) && none &&
+	    pr->facts.foreign_key == 0 && !reservation_uses_aptpl(pr)) {
 		record->intent = DSM_RESERVATION_IN;
 		record->confirmed = false;
-		record->elder = 0;
-		unit->restarted = false;
-		unit->made = 0;
-		unit->calm = reservation_calm(unit);
-		unit->alone = true;
-		reservation_settle_recents(unit);
-		reservation_change_record(unit);
+		record->anchor_port = 0;
+		pr->restarted = false;
+		pr->made = 0;
+		pr->calm = reservation_gen_offset(pr);
+		pr->alone = true;
+		reservation_confirm_all(pr);
+		reservation_change_record(pr);
 		return true;
 	}
-	reservation_enter(unit, DSM_RESERVATION_STATE_LOST, "the unit has forgotten all keys%s",
+	reservation_enter(pr, DSM_RESERVATION_STATE_LOST, "the unit has forgotten all keys%s",
 			  none ? "" : ", and another node has this node's now");
-	return reservation_settle(unit);
+	return reservation_on_stable(pr);
 }
 
 /* Enable I/O on nexuses whose key was read back after registering. True if the record changed. */
-static bool confirm(struct dsm_reservation *unit)
+static bool confirm(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_record *record = &unit->record;
-	bool news = false;
+	struct dsm_reservation_record *record = &pr->record;
+	bool has_new = false;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		news |= unit->nexuses[i].registration == DSM_REGISTRATION_YES &&
-			!unit->nexuses[i].confirmed && reservation_is_shown(&unit->nexuses[i]);
-	if (!news)
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		has_new |= pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
+			!pr->nexuses[i].confirmed && reservation_group_has_key(&pr->nexuses[i]);
+	if (!has_new)
 		return false;
 	/* Store this first. Otherwise, after a crash, a fence would look like a first join. */
-	if (!record->confirmed || strcmp(record->boot, unit->config->boot) != 0) {
+	if (!record->confirmed || strcmp(record->boot, pr->config->boot) != 0) {
 		record->confirmed = true;
 		record->fenced_peer = false;
-		record->generation = unit->facts.generation;
-		reservation_settle_recents(unit);
-		reservation_change_record(unit);
+		record->generation = pr->facts.generation;
+		reservation_confirm_all(pr);
+		reservation_change_record(pr);
 		return true;
 	}
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		unit->nexuses[i].confirmed =
-			unit->nexuses[i].registration == DSM_REGISTRATION_YES &&
-			(unit->nexuses[i].confirmed || reservation_is_shown(&unit->nexuses[i]));
-	reservation_settle_recents(unit);
-	unit->any_key = false;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		pr->nexuses[i].confirmed =
+			pr->nexuses[i].registration == DSM_REGISTRATION_YES &&
+			(pr->nexuses[i].confirmed || reservation_group_has_key(&pr->nexuses[i]));
+	reservation_confirm_all(pr);
+	pr->any_key = false;
 	return false;
 }
 
 /* Our key has more registrations than this node made. Whether they belong to another node. */
-static bool is_doubled(const struct dsm_reservation *unit)
+static bool has_duplicate_node(const struct dsm_reservation *pr)
 {
-	if (unit->support.status != SUPPORT_NO)
-		return unit->facts.twin && (!unit->record.confirmed || unit->facts.ours == 0);
-	return unit->record.confirmed ? !reservation_keeps_keys(unit) : unit->alone;
+	if (pr->support.status != SUPPORT_NO)
+		return pr->facts.twin && (!pr->record.confirmed || pr->facts.ours == 0);
+	return pr->record.confirmed ? !reservation_uses_aptpl(pr) : pr->alone;
 }
 
 /*
@@ -102,204 +102,204 @@ static bool is_doubled(const struct dsm_reservation *unit)
  * keys the LUN has lost, unregisters. Returns true if a command was sent (*@again is false) or the
  * record changed (*@again is true).
  */
-static bool step_back(struct dsm_reservation *unit, bool *again)
+static bool withdraw_on_collision(struct dsm_reservation *pr, bool *again)
 {
-	struct dsm_reservation_record *record = &unit->record;
+	struct dsm_reservation_record *record = &pr->record;
 	/* Another node may have registered between READ KEYS and READ FULL STATUS. */
-	const bool more = unit->facts.status_fresh
-				  ? unit->facts.twin
-				  : unit->facts.own > (unit->support.status == SUPPORT_NO
-							       ? unit->made
-							       : reservation_count_sure(unit));
+	const bool more = pr->facts.status_fresh
+				  ? pr->facts.twin
+				  : pr->facts.own > (pr->support.status == SUPPORT_NO
+							       ? pr->made
+							       : reservation_count_registered(pr));
 
 	*again = false;
-	if (unit->any_unit || (record->confirmed && !reservation_has_forgotten(unit)))
+	if (pr->any_unit || (record->confirmed && !reservation_lun_lost_keys(pr)))
 		return false;
-	if ((record->confirmed || unit->facts.strange == 0) && more && !unit->facts.status_fresh &&
-	    unit->support.status != SUPPORT_NO) {
-		reservation_send(unit, STEP_STATUS, reservation_reader(unit, false));
+	if ((record->confirmed || pr->facts.foreign_key == 0) && more && !pr->facts.status_fresh &&
+	    pr->support.status != SUPPORT_NO) {
+		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
-	if (unit->facts.strange != 0 && !record->confirmed)
+	if (pr->facts.foreign_key != 0 && !record->confirmed)
 		record->intent = DSM_RESERVATION_FOREIGN;
-	else if (more && is_doubled(unit))
-		record->intent = DSM_RESERVATION_TWIN;
+	else if (more && has_duplicate_node(pr))
+		record->intent = DSM_RESERVATION_DUPLICATE_ID;
 	else
 		return false;
-	unit->inherited = record->doubts = unit->facts.own;
+	pr->inherited = record->doubts = pr->facts.own;
 	/* the rest may belong to the duplicate node */
-	unit->made = MIN_OF(unit->made, reservation_count_sure(unit));
-	reservation_change_record(unit);
+	pr->made = MIN_OF(pr->made, reservation_count_registered(pr));
+	reservation_change_record(pr);
 	*again = true;
 	return true;
 }
 
 /* Remove the old key after a rekey. Returns like withdraw_on_collision(). */
-static bool end_old_key(struct dsm_reservation *unit, bool *again)
+static bool remove_old_key(struct dsm_reservation *pr, bool *again)
 {
 	*again = false;
-	if (unit->record.old_key == 0)
+	if (pr->record.old_key == 0)
 		return false;
 	/* A path in backoff still writes with the old key. */
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].old && unit->nexuses[i].confirmed)
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].old && pr->nexuses[i].confirmed)
 			return false;
-	if (unit->facts.old == 0 && !unit->facts.cut) {
-		unit->record.old_key = 0;
-		reservation_change_record(unit);
+	if (pr->facts.old == 0 && !pr->facts.cut) {
+		pr->record.old_key = 0;
+		reservation_change_record(pr);
 		*again = true;
 		return true;
 	}
-	return reservation_sweep(unit, 0);
+	return reservation_sweep(pr, 0);
 }
 
-static bool keep_reservation(struct dsm_reservation *unit, bool *again)
+static bool maintain_reservation(struct dsm_reservation *pr, bool *again)
 {
-	struct dsm_reservation_nexus *through = reservation_reader(unit, true);
+	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 
 	*again = false;
-	if (through && reservation_is_vacant(unit)) {
-		reservation_send(unit, STEP_INHERIT, through);
+	if (through && reservation_is_vacant(pr)) {
+		reservation_send(pr, STEP_PREEMPT_VACANT, through);
 		return true;
 	}
-	if (unit->record.type == SCSI_PR_TYPE_NONE || !through ||
-	    unit->facts.reservation.type != SCSI_PR_TYPE_NONE)
+	if (pr->record.type == SCSI_PR_TYPE_NONE || !through ||
+	    pr->facts.reservation.type != SCSI_PR_TYPE_NONE)
 		return false;
-	if (!unit->reserve_refused) {
-		reservation_send(unit, STEP_RESERVE, through);
+	if (!pr->reserve_refused) {
+		reservation_send(pr, STEP_RESERVE, through);
 		return true;
 	}
 	/* Fall back to the next best type, unless the type is configured. */
-	if (unit->config->type != SCSI_PR_TYPE_NONE || reservation_type(unit) == unit->record.type)
+	if (pr->config->type != SCSI_PR_TYPE_NONE || reservation_type(pr) == pr->record.type)
 		return false;
-	unit->reserve_refused = false;
-	unit->record.type = reservation_type(unit);
-	reservation_change_record(unit);
+	pr->reserve_refused = false;
+	pr->record.type = reservation_type(pr);
+	reservation_change_record(pr);
 	*again = true;
 	return true;
 }
 
-static bool on_joined(struct dsm_reservation *unit)
+static bool on_joined(struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *reservation = &unit->facts.reservation;
+	const struct scsi_pr_reservation *reservation = &pr->facts.reservation;
 	size_t confirmed = 0;
 	bool again;
 
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		confirmed += unit->nexuses[i].confirmed;
-	if (unit->split) {
-		reservation_enter(unit, DSM_RESERVATION_STATE_SPLIT,
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		confirmed += pr->nexuses[i].confirmed;
+	if (pr->split) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_SPLIT,
 				  "its target port groups show different keys: no fence holds there");
-		return reservation_settle(unit);
+		return reservation_on_stable(pr);
 	}
 	if (confirmed == 0) {
-		reservation_enter(unit, DSM_RESERVATION_STATE_JOINING, "no path has the key yet");
-		return reservation_settle(unit);
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "no path has the key yet");
+		return reservation_on_stable(pr);
 	}
-	if (end_old_key(unit, &again) || keep_reservation(unit, &again))
+	if (remove_old_key(pr, &again) || maintain_reservation(pr, &again))
 		return again;
-	if (reservation_sweep_ghosts(unit))
+	if (reservation_sweep_stale(pr))
 		return false;
 	if (reservation->type != SCSI_PR_TYPE_NONE && !scsi_pr_type_shared(reservation->type))
-		reservation_enter(unit, DSM_RESERVATION_STATE_JOINED,
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
 				  "reserved as %s by key %016llx: one path of one node may write",
 				  scsi_pr_type_name(reservation->type),
 				  (unsigned long long)reservation->key);
-	else if (unit->reserve_refused)
-		reservation_enter(unit, DSM_RESERVATION_STATE_JOINED,
+	else if (pr->reserve_refused)
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
 				  "the unit does not have reservations of type %s",
-				  scsi_pr_type_name(unit->record.type));
-	else if (unit->record.key != unit->config->key)
-		reservation_enter(unit, DSM_RESERVATION_STATE_JOINED,
+				  scsi_pr_type_name(pr->record.type));
+	else if (pr->record.key != pr->config->key)
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED,
 				  "the node's key is another one now: rekey");
 	else
-		reservation_enter(unit, DSM_RESERVATION_STATE_JOINED, "%s", "");
-	return reservation_settle(unit);
+		reservation_enter(pr, DSM_RESERVATION_STATE_JOINED, "%s", "");
+	return reservation_on_stable(pr);
 }
 
 /*
  * Detect a fence during the join; later registrations must not restore access. Returns like
  * withdraw_on_collision().
  */
-static bool is_fenced_joining(struct dsm_reservation *unit, bool *again)
+static bool check_fenced_in_join(struct dsm_reservation *pr, bool *again)
 {
-	const uint32_t present = unit->facts.own + unit->facts.old;
-	const bool had = unit->made > 0 || reservation_count_sure(unit) > 0 ||
-			 reservation_count_shown(unit) > 0;
+	const uint32_t present = pr->facts.own + pr->facts.old;
+	const bool had = pr->made > 0 || reservation_count_registered(pr) > 0 ||
+			 reservation_count_seen(pr) > 0;
 	/* The unit attention may predate the join. Then no key has been removed since. */
-	const bool stirred = reservation_calm(unit) != unit->calm;
-	const bool robbed = unit->alarm && stirred;
+	const bool offset_changed = reservation_gen_offset(pr) != pr->calm;
+	const bool preempt_reported = pr->alarm && offset_changed;
 	/*
 	 * The unit attention may be lost with the registered paths, and the LUN cannot report which
 	 * registrations remain.
 	 */
-	const bool deaf = stirred && unit->support.status == SUPPORT_NO &&
-			  reservation_count_sure(unit) == 0;
+	const bool may_have_missed_ua = offset_changed && pr->support.status == SUPPORT_NO &&
+			  reservation_count_registered(pr) == 0;
 
 	*again = false;
-	if ((unit->alarm || reservation_awaits_key(unit) ||
-	     present < reservation_count_shown(unit)) &&
-	    had && present > 0 && !unit->facts.status_fresh && unit->support.status != SUPPORT_NO) {
-		reservation_send(unit, STEP_STATUS, reservation_reader(unit, false));
+	if ((pr->alarm || reservation_register_pending(pr) ||
+	     present < reservation_count_seen(pr)) &&
+	    had && present > 0 && !pr->facts.status_fresh && pr->support.status != SUPPORT_NO) {
+		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
-	if (present < unit->made || reservation_misses_shown(unit) ||
-	    reservation_misses_made(unit) ||
-	    ((robbed || deaf) && had && reservation_may_be_late(unit)) ||
-	    (present == 0 && (had || (robbed && reservation_count_recents(unit) > 0))) ||
-	    (((unit->alarm && had) || unit->made > 0) && reservation_has_none(unit))) {
-		reservation_fenced(unit);
+	if (present < pr->made || reservation_seen_key_missing(pr) ||
+	    reservation_new_key_missing(pr) ||
+	    ((preempt_reported || may_have_missed_ua) && had && reservation_only_pending_keys(pr)) ||
+	    (present == 0 && (had || (preempt_reported && reservation_count_unconfirmed(pr) > 0))) ||
+	    (((pr->alarm && had) || pr->made > 0) && reservation_status_lacks_key(pr))) {
+		reservation_fenced(pr);
 		*again = true;
 		return true;
 	}
 	/* otherwise the surplus could only be another host's */
-	if (!unit->alone && !unit->succeeds)
-		unit->made = present;
+	if (!pr->alone && !pr->replaces_node)
+		pr->made = present;
 	return false;
 }
 
-bool reservation_on_in(struct dsm_reservation *unit)
+bool reservation_on_in(struct dsm_reservation *pr)
 {
-	const struct reservation_facts *facts = &unit->facts;
+	const struct reservation_facts *facts = &pr->facts;
 	bool again;
 
-	if (reservation_order_cleared(unit))
+	if (reservation_request_cleared(pr))
 		return true;
-	if (unit->record.confirmed && facts->own + facts->old == 0 && !facts->cut)
-		return on_no_key(unit);
-	if (reservation_meet_twin(unit, &again))
+	if (pr->record.confirmed && facts->own + facts->old == 0 && !facts->cut)
+		return on_no_key(pr);
+	if (reservation_check_duplicate_id(pr, &again))
 		return again;
-	if (!unit->record.confirmed && !facts->cut &&
-	    (!reservation_has_forgotten(unit) || reservation_keeps_keys(unit)) &&
-	    is_fenced_joining(unit, &again))
+	if (!pr->record.confirmed && !facts->cut &&
+	    (!reservation_lun_lost_keys(pr) || reservation_uses_aptpl(pr)) &&
+	    check_fenced_in_join(pr, &again))
 		return again;
-	if (step_back(unit, &again))
+	if (withdraw_on_collision(pr, &again))
 		return again;
-	if (!unit->record.confirmed && reservation_is_overcrowded(unit))
-		return reservation_settle(unit);
-	if (reservation_ask_unlisted(unit))
+	if (!pr->record.confirmed && reservation_too_many_keys(pr))
+		return reservation_on_stable(pr);
+	if (reservation_test_unlisted(pr))
 		return false;
-	if (reservation_is_doubtful(unit))
-		return reservation_resolve_doubt(unit);
-	reservation_end_doubt(unit);
-	if (unit->record.confirmed)
-		reservation_settle_answered(unit);
-	if (reservation_keep_calm(unit))
+	if (reservation_may_be_fenced(pr))
+		return reservation_check_fenced(pr);
+	reservation_set_baseline(pr);
+	if (pr->record.confirmed)
+		reservation_confirm_completed(pr);
+	if (reservation_store_offset(pr))
 		return true;
 	/*
 	 * The target restarted and preserved the keys. Store the new generation, so that a later
 	 * fence is not mistaken for a loss of all keys.
 	 */
-	if (unit->record.confirmed &&
-	    reservation_is_before(facts->generation, unit->record.generation)) {
-		unit->record.generation = facts->generation;
-		unit->unstored = true;
+	if (pr->record.confirmed &&
+	    reservation_is_before(facts->generation, pr->record.generation)) {
+		pr->record.generation = facts->generation;
+		pr->unstored = true;
 		return true;
 	}
-	if (confirm(unit))
+	if (confirm(pr))
 		return true;
-	reservation_drop_unshown(unit);
-	if (!unit->split && reservation_register_next(unit))
-		return unit->unstored;
-	return reservation_forget_doubt(unit) || on_joined(unit);
+	reservation_drop_unlisted(pr);
+	if (!pr->split && reservation_register_next(pr))
+		return pr->unstored;
+	return reservation_clear_unconfirmed(pr) || on_joined(pr);
 }

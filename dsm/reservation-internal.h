@@ -29,18 +29,18 @@ enum reservation_step {
 	STEP_REGISTER,       /* no key -> our key */
 	STEP_REGISTER_SAME,  /* our key -> our key: tests whether the nexus has it */
 	STEP_REGISTER_OLD,   /* ->old_key -> our key */
-	STEP_RETURN,         /* a leftover vacant or probe key -> our key */
+	STEP_REGISTER_SPARE,         /* a leftover vacant or probe key -> our key */
 	STEP_REGISTER_ANY,   /* any key -> our key; only for UNFENCE or a forced JOIN */
 	STEP_UNREGISTER,
 	STEP_VACATE,         /* our key -> vacant key */
-	STEP_ABANDON,        /* vacant key -> no key */
-	STEP_PROOF,          /* like SAME: was a PREEMPT conflict caused by our key? */
-	STEP_WITNESS,        /* like SAME: were all our registrations preempted? */
+	STEP_UNREGISTER_VACANT,        /* vacant key -> no key */
+	STEP_CHECK_OWN_KEY,          /* like SAME: was a PREEMPT conflict caused by our key? */
+	STEP_CHECK_FENCED,        /* like SAME: were all our registrations preempted? */
 	/* Commands that change the whole LUN. */
 	STEP_RESERVE,
 	STEP_RELEASE,
 	STEP_MOVE,           /* preempt our key, which moves the reservation to this path */
-	STEP_INHERIT,        /* preempt the vacant key, which acquires the reservation */
+	STEP_PREEMPT_VACANT,        /* preempt the vacant key, which acquires the reservation */
 	STEP_SWEEP,          /* preempt our key or old key, to remove stale registrations */
 	STEP_PREEMPT,
 	STEP_PREEMPT_AND_ABORT,
@@ -51,26 +51,26 @@ enum reservation_step {
 };
 
 /** Whether @step reads through another port group, to compare it with the first. */
-static inline bool reservation_compares(enum reservation_step step)
+static inline bool reservation_is_group_read(enum reservation_step step)
 {
 	return step == STEP_GROUP_KEYS || step == STEP_GROUP_RESERVATION;
 }
 
 /** The result of a command, reduced to what matters for reservations. */
-enum reservation_answer {
-	ANSWER_GOOD,
-	ANSWER_CONFLICT,
-	ANSWER_UNSUPPORTED, /* ILLEGAL REQUEST */
-	ANSWER_FULL,        /* insufficient registration resources */
-	ANSWER_ATTENTION,   /* not executed: unit attention */
-	ANSWER_LATER,       /* not executed: not ready, busy or never sent */
-	ANSWER_UNKNOWN,     /* may have been executed */
+enum reservation_status {
+	PR_STATUS_GOOD,
+	PR_STATUS_CONFLICT,
+	PR_STATUS_UNSUPPORTED, /* ILLEGAL REQUEST */
+	PR_STATUS_FULL,        /* insufficient registration resources */
+	PR_STATUS_ATTENTION,   /* not executed: unit attention */
+	PR_STATUS_RETRY,       /* not executed: not ready, busy or never sent */
+	PR_STATUS_UNKNOWN,     /* may have been executed */
 };
 
 /** The key that a nexus may have, if it is not known to have our key. They are tried in turn. */
 enum reservation_guess {
 	GUESS_NONE,
-	GUESS_OURS,
+	GUESS_OWN,
 	GUESS_OLD,
 	GUESS_OTHER,
 	GUESS_SPARE, /* GUESS_SPARE + i stands for reservation_facts.spare[i] */
@@ -93,11 +93,11 @@ struct reservation_facts {
 	uint32_t own;     /* registrations with the record's key */
 	uint32_t old;     /* with the record's old key */
 	uint32_t victim;  /* with the peer key */
-	bool disguised;   /* a key has the peer's node ID but another cluster ID */
+	bool peer_in_other_cluster;   /* a key has the peer's node ID but another cluster ID */
 	uint32_t peers;   /* with other keys of this cluster */
 	uint32_t vacant;  /* with the vacant key */
 	uint64_t digest;  /* order-independent hash of all keys */
-	uint64_t strange; /* a key from outside this cluster; 0: none */
+	uint64_t foreign_key; /* a key from outside this cluster; 0: none */
 	uint64_t spare[RESERVATION_SPARE_MAX]; /* keys of no node: the vacant key and probe keys */
 	uint32_t spares;
 	bool cut;         /* the key list was truncated */
@@ -105,13 +105,13 @@ struct reservation_facts {
 	struct scsi_pr_reservation reservation;
 	bool status_fresh; /* READ FULL STATUS was read after READ KEYS */
 	bool status_complete; /* not truncated; it holds fewer entries than READ KEYS */
-	uint32_t seniors;  /* its entries with our key that predate the unconfirmed ones */
+	uint32_t own_earlier;  /* its entries with our key that predate the unconfirmed ones */
 	uint32_t shown;    /* all its entries with our key or old key */
 	uint32_t ours;     /* those of them under this node's initiator names */
 	bool twin;         /* it lists our key under another initiator's name */
 };
 
-struct reservation_unit_support {
+struct reservation_lun_support {
 	bool asked; /* REPORT CAPABILITIES has completed or was rejected */
 	uint16_t types;
 	bool aptpl;
@@ -120,9 +120,9 @@ struct reservation_unit_support {
 };
 
 /** The administrator's request and its progress. */
-struct reservation_errand {
+struct reservation_request_state {
 	bool running;
-	struct dsm_reservation_order order;
+	struct dsm_reservation_request order;
 	uint64_t since_ms;
 	unsigned int tries; /* commands sent that change the LUN */
 	bool begun;         /* the record was updated for it */
@@ -132,10 +132,10 @@ struct reservation_errand {
 	bool met;           /* the peer key was registered */
 	bool absent;        /* the LUN has confirmed that the peer key is not registered */
 	/* Nexus on which PREEMPT got a conflict. If it has our key, that confirms ->absent. */
-	uint32_t refused_on;
+	uint32_t conflict_nexus;
 	bool ended;         /* the peer's outstanding commands have finished */
-	enum dsm_reservation_ending ending; /* how that was ensured */
-	unsigned int failed_ends;
+	enum dsm_reservation_abort_method ending; /* how that was ensured */
+	unsigned int failed_aborts;
 	uint32_t released;  /* number of paths on which RELEASE succeeded */
 	int result;
 	char text[160];
@@ -151,14 +151,14 @@ struct dsm_reservation {
 	enum dsm_reservation_state state;
 	char reason[96];
 	struct reservation_facts facts;
-	struct reservation_unit_support support;
+	struct reservation_lun_support support;
 	bool unsupported;     /* READ KEYS was rejected */
 	bool reserve_refused; /* the LUN does not support the reservation type */
 	bool any_key;         /* UNFENCE or forced JOIN: replace any key on a nexus */
 	bool any_unit;        /* forced JOIN: ignore foreign keys and duplicate node IDs */
-	bool succeeds;        /* forced JOIN: preempt another host that uses our key */
+	bool replaces_node;        /* forced JOIN: preempt another host that uses our key */
 	bool counted_again;   /* READ KEYS was repeated, as READ FULL STATUS lacks our key */
-	bool recognized;      /* the key found at startup or reconnect belongs to this node */
+	bool own_key_verified;      /* the key found at startup or reconnect belongs to this node */
 	bool alone;           /* our key was not registered when the join started */
 	bool restarted;       /* PRGENERATION decreased: the target restarted */
 	bool split;           /* the port groups persistently report different state */
@@ -177,25 +177,25 @@ struct dsm_reservation {
 	uint32_t checks;
 	struct dsm_reservation_nexus nexuses[DSM_RESERVATION_PATHS_MAX];
 	size_t nexus_count;
-	uint64_t elder;             /* as in the record; its path may not exist now */
-	uint32_t recent_gone;       /* unconfirmed registrations of removed paths */
+	uint64_t anchor_port;             /* as in the record; its path may not exist now */
+	uint32_t unconfirmed_removed;       /* unconfirmed registrations of removed paths */
 	uint32_t inherited; /* unconfirmed registrations from the record, on unknown paths */
 	uint32_t made; /* new registrations that must exist unless they were preempted */
 	uint32_t calm;              /* generation offset when no registration was unconfirmed */
 	/* Generation offset expected at the next read, unless another node removes keys. */
-	uint32_t undisturbed;
+	uint32_t expected_offset;
 	/*
 	 * When a read last showed that another node removed keys; 0 once the writes sent with those
 	 * keys have finished.
 	 */
-	uint64_t robbed_ms;
-	bool stirred;               /* the generation offset changed during this join */
+	uint64_t key_removal_ms;
+	bool offset_changed;               /* the generation offset changed during this join */
 	bool missed; /* a path that had our key in this join accepted a new REGISTER */
 	uint32_t asked;             /* re-registrations of our key since the keys were read */
 	enum reservation_step step; /* the outstanding command, or STEP_NONE */
 	uint32_t step_nexus;        /* nexus number on which it was sent */
 	struct dsm_reservation_command command;
-	struct reservation_errand errand;
+	struct reservation_request_state cur_request;
 	uint64_t now_ms;
 	uint64_t read_ms;        /* when the keys were last read */
 	uint64_t heard_ms;       /* time of the LUN's last response */
@@ -209,74 +209,74 @@ struct dsm_reservation {
 };
 
 /* reservation-send.c */
-void reservation_send(struct dsm_reservation *unit, enum reservation_step step,
+void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 		      const struct dsm_reservation_nexus *through);
 /** Return the configured reservation type, or the best one that the LUN supports. */
-enum scsi_pr_type reservation_type(const struct dsm_reservation *unit);
+enum scsi_pr_type reservation_type(const struct dsm_reservation *pr);
 
 /* reservation-answer.c */
-void reservation_on_answer(struct dsm_reservation *unit, const struct dsm_reservation_event *event);
+void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reservation_event *event);
 
 /* reservation-read.c */
-void reservation_on_read(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
-			 enum reservation_step step, enum reservation_answer answer,
+void reservation_on_read(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
+			 enum reservation_step step, enum reservation_status answer,
 			 const struct dsm_reservation_event *event);
 /**
  * Whether the LUN may have preserved @key across a restart without listing it until its owner logs
  * in again. False if the key has been seen since.
  */
-bool reservation_may_hide(const struct dsm_reservation *unit, uint64_t key);
+bool reservation_may_hide(const struct dsm_reservation *pr, uint64_t key);
 /**
  * Delay the next read on @nexus. The delay is constant, not a backoff, so that a path that recovers
  * is used again soon, however often it has failed.
  */
-void reservation_pause_reading(const struct dsm_reservation *unit,
+void reservation_pause_reading(const struct dsm_reservation *pr,
 			       struct dsm_reservation_nexus *nexus);
 
 /** Hash one key. The sum of these hashes is independent of the order of the keys. */
-uint64_t reservation_mix(uint64_t key);
+uint64_t reservation_key_hash(uint64_t key);
 /** Return the enum reservation_guess for a nexus that has @key, which is not our key. */
 uint8_t reservation_guess(const struct reservation_facts *facts, uint64_t key);
 
 /* reservation-group.c */
 /** Start comparing port groups with the keys that were just read through @reader. */
-void reservation_group_begin(struct dsm_reservation *unit,
+void reservation_group_begin(struct dsm_reservation *pr,
 			     const struct dsm_reservation_nexus *reader);
 /** Send the next comparison read. Returns false if no port group remains to be compared. */
-bool reservation_group_next(struct dsm_reservation *unit);
-void reservation_on_group(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
-			  enum reservation_step step, enum reservation_answer answer,
+bool reservation_group_next(struct dsm_reservation *pr);
+void reservation_on_group(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
+			  enum reservation_step step, enum reservation_status answer,
 			  const struct dsm_reservation_event *event);
 /** Disable registered paths whose port group does not list our key. */
-void reservation_drop_unshown(struct dsm_reservation *unit);
+void reservation_drop_unlisted(struct dsm_reservation *pr);
 /** Whether the port group of @nexus lists our key. */
-bool reservation_is_shown(const struct dsm_reservation_nexus *nexus);
+bool reservation_group_has_key(const struct dsm_reservation_nexus *nexus);
 /** Return a registered nexus whose port group still lists the peer key, or NULL. */
-struct dsm_reservation_nexus *reservation_group_with_victim(struct dsm_reservation *unit);
+struct dsm_reservation_nexus *reservation_group_with_peer(struct dsm_reservation *pr);
 
 /* reservation-next.c */
 /** Take the next step from the observed state towards the intent, if there is one. */
-void reservation_next(struct dsm_reservation *unit);
+void reservation_next(struct dsm_reservation *pr);
 __attribute__((format(printf, 3, 4))) void
-reservation_enter(struct dsm_reservation *unit, enum dsm_reservation_state state,
+reservation_enter(struct dsm_reservation *pr, enum dsm_reservation_state state,
 		  const char *format, ...);
 /** Record that this node was fenced and must not write any more. */
-void reservation_fenced(struct dsm_reservation *unit);
+void reservation_fenced(struct dsm_reservation *pr);
 /** Stamp the record with the current boot ID and schedule it to be stored. */
-void reservation_change_record(struct dsm_reservation *unit);
+void reservation_change_record(struct dsm_reservation *pr);
 /**
  * Called when nothing more can be done towards the intent for now: release held I/O and advance the
  * request. Returns the result of reservation_request_next().
  */
-bool reservation_settle(struct dsm_reservation *unit);
+bool reservation_on_stable(struct dsm_reservation *pr);
 /** Whether the target restarted and lost the keys of all nodes. */
-bool reservation_has_forgotten(const struct dsm_reservation *unit);
+bool reservation_lun_lost_keys(const struct dsm_reservation *pr);
 /** Whether APTPL is both configured and supported. */
-bool reservation_keeps_keys(const struct dsm_reservation *unit);
+bool reservation_uses_aptpl(const struct dsm_reservation *pr);
 /** Mark the observed state as stale, so that it is read again. */
-void reservation_doubt(struct dsm_reservation *unit);
+void reservation_invalidate(struct dsm_reservation *pr);
 /** Handle a unit attention that reports preempted keys: stop I/O until our key is verified. */
-void reservation_alarm(struct dsm_reservation *unit);
+void reservation_on_preempt_ua(struct dsm_reservation *pr);
 
 /*
  * The reservation_on_*() functions below take the next step for one intent each. They return true
@@ -284,59 +284,59 @@ void reservation_alarm(struct dsm_reservation *unit);
  * there is nothing to do.
  */
 /* reservation-new.c */
-bool reservation_on_new(struct dsm_reservation *unit);
-bool reservation_on_kept_off(struct dsm_reservation *unit);
+bool reservation_on_new(struct dsm_reservation *pr);
+bool reservation_on_excluded(struct dsm_reservation *pr);
 /** If the key list is truncated and the join is not forced, enter BLOCKED and return true. */
-bool reservation_is_overcrowded(struct dsm_reservation *unit);
+bool reservation_too_many_keys(struct dsm_reservation *pr);
 /* reservation-out.c */
-bool reservation_on_out(struct dsm_reservation *unit);
+bool reservation_on_out(struct dsm_reservation *pr);
 /* reservation-in.c */
-bool reservation_on_in(struct dsm_reservation *unit);
-bool reservation_on_lost(struct dsm_reservation *unit);
+bool reservation_on_in(struct dsm_reservation *pr);
+bool reservation_on_lost(struct dsm_reservation *pr);
 
 /* reservation-nexus.c: registrations of individual nexuses */
-struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *unit, uint32_t path_id);
-bool reservation_ready(const struct dsm_reservation *unit,
+struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint32_t path_id);
+bool reservation_ready(const struct dsm_reservation *pr,
 		       const struct dsm_reservation_nexus *nexus);
 /**
  * Return a nexus that can send a command now, or NULL. With @registered it must have our key.
  * Nexuses that failed to respond during the current request are chosen last.
  */
-struct dsm_reservation_nexus *reservation_reader(struct dsm_reservation *unit, bool registered);
+struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr, bool registered);
 /**
  * Send the next command needed to register a nexus, or first update the record for it. Returns
  * false if no nexus needs anything.
  */
-bool reservation_register_next(struct dsm_reservation *unit);
+bool reservation_register_next(struct dsm_reservation *pr);
 /** Whether @step can register our key on a nexus that did not have it. */
-bool reservation_makes_key(enum reservation_step step);
+bool reservation_step_registers(enum reservation_step step);
 /**
  * Unregister the next nexus; returns false if there is none. If the flag is set, only unconfirmed
  * registrations are removed. See reservation_withdraw() for one that holds the reservation.
  */
-bool reservation_unregister_next(struct dsm_reservation *unit, bool recent);
+bool reservation_unregister_next(struct dsm_reservation *pr, bool unconfirmed_regs);
 /** Whether a connected nexus may still be registered, to be unregistered after its backoff. */
-bool reservation_is_resting(const struct dsm_reservation *unit);
+bool reservation_has_registered(const struct dsm_reservation *pr);
 /**
  * Prepare to preempt our own key, which moves the reservation to one path and unregisters all other
  * paths. Stops I/O on those paths and returns NULL. After a delay for that I/O to finish, the next
  * call returns the path on which to send the PREEMPT.
  */
-struct dsm_reservation_nexus *reservation_gather(struct dsm_reservation *unit);
+struct dsm_reservation_nexus *reservation_prepare_move(struct dsm_reservation *pr);
 /**
  * Remove stale registrations with one PREEMPT, if there is an old key or @registrations exceeds the
  * number of usable registered nexuses. Returns true if the command was sent.
  */
-bool reservation_sweep(struct dsm_reservation *unit, uint32_t registrations);
+bool reservation_sweep(struct dsm_reservation *pr, uint32_t registrations);
 /**
  * Preempt our own key if old sessions have left too many registrations, or if the host whose node
  * ID this node took over is still registered. Returns true while that is in progress.
  */
-bool reservation_sweep_ghosts(struct dsm_reservation *unit);
+bool reservation_sweep_stale(struct dsm_reservation *pr);
 /** Send nothing on @nexus for an increasing delay. If @why is set, also mark it REFUSED. */
-void reservation_rest(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
+void reservation_backoff(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 		      const char *why);
-void reservation_forget_nexuses(struct dsm_reservation *unit, enum dsm_registration registration);
+void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration registration);
 
 /** Whether @generation precedes @other. PRGENERATION wraps at 2^32; only a restart decreases it. */
 static inline bool reservation_is_before(uint32_t generation, uint32_t other)
@@ -350,129 +350,129 @@ static inline bool reservation_is_before(uint32_t generation, uint32_t other)
  * increments both, whereas a PREEMPT increments PRGENERATION and adds none. So if the offset is
  * unchanged, no key was preempted.
  */
-uint32_t reservation_calm(const struct dsm_reservation *unit);
+uint32_t reservation_gen_offset(const struct dsm_reservation *pr);
 /** Account for a re-registration of our key, which also increments PRGENERATION. */
-void reservation_count_asked(struct dsm_reservation *unit);
+void reservation_note_reregister(struct dsm_reservation *pr);
 /**
  * Add the registration that is about to be made on @nexus to the record. Returns false if the
  * record already covers it or does not need to.
  */
-bool reservation_note_doubt(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus);
+bool reservation_note_unconfirmed(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus);
 /** Use the port of @registration, which predates all unconfirmed ones, as the anchor port. */
-void reservation_see_elder(struct dsm_reservation *unit,
+void reservation_set_anchor(struct dsm_reservation *pr,
 			   const struct scsi_pr_registration *registration);
 /** Whether @registration is on the anchor port, as noted by this daemon or a previous one. */
-bool reservation_is_elder(const struct dsm_reservation *unit,
+bool reservation_is_anchor(const struct dsm_reservation *pr,
 			  const struct scsi_pr_registration *registration);
 /** Clear the record's count if no registration is unconfirmed. Returns true if it changed. */
-bool reservation_forget_doubt(struct dsm_reservation *unit);
+bool reservation_clear_unconfirmed(struct dsm_reservation *pr);
 /** Count the unconfirmed registrations. */
-uint32_t reservation_count_recents(const struct dsm_reservation *unit);
+uint32_t reservation_count_unconfirmed(const struct dsm_reservation *pr);
 /** Whether READ FULL STATUS no longer lists a path that had our key during this join. */
-bool reservation_misses_shown(const struct dsm_reservation *unit);
+bool reservation_seen_key_missing(const struct dsm_reservation *pr);
 /**
  * Whether registrations made during this join were preempted. A path that had our key accepted a
  * new REGISTER, so either the LUN drops registrations with their session, or the key was preempted.
  * In the latter case, only registrations made since then remain.
  */
-bool reservation_misses_made(const struct dsm_reservation *unit);
+bool reservation_new_key_missing(const struct dsm_reservation *pr);
 /** Whether a REGISTER got no response, so that it may have been or may still be executed. */
-bool reservation_awaits_key(const struct dsm_reservation *unit);
+bool reservation_register_pending(const struct dsm_reservation *pr);
 /** Count the paths that had our key during this join, including those that are now down. */
-uint32_t reservation_count_shown(const struct dsm_reservation *unit);
+uint32_t reservation_count_seen(const struct dsm_reservation *pr);
 /** Whether READ FULL STATUS lists no registration of this node, ignoring a duplicate node ID. */
-bool reservation_has_none(const struct dsm_reservation *unit);
+bool reservation_status_lacks_key(const struct dsm_reservation *pr);
 /** Whether all registrations of our key may come from REGISTERs that got no response. */
-bool reservation_may_be_late(const struct dsm_reservation *unit);
+bool reservation_only_pending_keys(const struct dsm_reservation *pr);
 /** Count the connected nexuses that are known to have our key. */
-uint32_t reservation_count_sure(const struct dsm_reservation *unit);
+uint32_t reservation_count_registered(const struct dsm_reservation *pr);
 /** Whether all registrations of our key may be newer than the last read, and so follow a fence. */
-bool reservation_is_doubtful(const struct dsm_reservation *unit);
+bool reservation_may_be_fenced(const struct dsm_reservation *pr);
 /**
  * Determine whether this node was fenced: with READ FULL STATUS, or by testing a nexus that was
  * registered earlier. If neither works, remove the new registrations and check what remains.
  * Returns true if the state must be evaluated again, and false if a command was sent or a nexus is
  * in backoff.
  */
-bool reservation_resolve_doubt(struct dsm_reservation *unit);
+bool reservation_check_fenced(struct dsm_reservation *pr);
 /**
  * After a preemption, test a confirmed nexus that READ FULL STATUS does not list. Returns true if
  * the test was sent or is waiting for the nexus.
  */
-bool reservation_ask_unlisted(struct dsm_reservation *unit);
+bool reservation_test_unlisted(struct dsm_reservation *pr);
 /** Accept the current state as the new baseline: this node was not fenced. */
-void reservation_end_doubt(struct dsm_reservation *unit);
+void reservation_set_baseline(struct dsm_reservation *pr);
 /** Confirm all registrations. Older ones still exist, so this node was not preempted. */
-void reservation_settle_recents(struct dsm_reservation *unit);
+void reservation_confirm_all(struct dsm_reservation *pr);
 /**
  * Likewise, unless a REGISTER may still be executed. The last read also covers paths that are down.
  */
-void reservation_settle_answered(struct dsm_reservation *unit);
+void reservation_confirm_completed(struct dsm_reservation *pr);
 
 /* reservation-twin.c */
 /**
  * Check whether the existing registrations of our key now belong to another node. Returns true if a
  * command was sent (*@again is false) or the state must be evaluated again (*@again is true).
  */
-bool reservation_meet_twin(struct dsm_reservation *unit, bool *again);
+bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again);
 /** Store the generation offset for use after a reboot. Returns true if the record changed. */
-bool reservation_keep_calm(struct dsm_reservation *unit);
+bool reservation_store_offset(struct dsm_reservation *pr);
 
 /* reservation-handover.c */
 /** Return the vacant key of the cluster that @key belongs to. */
 uint64_t reservation_vacant_key(uint64_t key);
 /** Whether our key is the single holder of a registrants-only reservation. */
-bool reservation_is_held(const struct dsm_reservation *unit);
+bool reservation_is_held(const struct dsm_reservation *pr);
 /** Whether the vacant key holds the reservation, so that this node can acquire it. */
-bool reservation_is_vacant(const struct dsm_reservation *unit);
+bool reservation_is_vacant(const struct dsm_reservation *pr);
 /** Before leaving, pass the reservation to the vacant key. Returns true if a command was sent. */
-bool reservation_hand_over(struct dsm_reservation *unit);
+bool reservation_hand_over(struct dsm_reservation *pr);
 /**
  * Remove this node's unconfirmed registrations. If one of them holds the reservation, the
  * reservation is preserved, because other nodes may rely on it. Returns true if a command was sent.
  */
-bool reservation_withdraw(struct dsm_reservation *unit);
+bool reservation_withdraw(struct dsm_reservation *pr);
 /**
  * Remove the vacant key from a path that was not the holder. Returns true if a command was sent.
  */
-bool reservation_clean_up(struct dsm_reservation *unit);
-void reservation_on_vacated(struct dsm_reservation *unit,
+bool reservation_clean_up(struct dsm_reservation *pr);
+void reservation_on_vacated(struct dsm_reservation *pr,
 			    const struct dsm_reservation_nexus *nexus);
 /** Whether the vacant key is still waiting for a new holder, or is being unregistered now. */
-bool reservation_is_awaiting_heir(struct dsm_reservation *unit);
+bool reservation_awaits_holder(struct dsm_reservation *pr);
 /** Count the registrations of the vacant key if no peer exists to preempt them. */
-uint32_t reservation_count_abandoned(const struct dsm_reservation *unit);
+uint32_t reservation_count_abandoned(const struct dsm_reservation *pr);
 /**
  * Unregister a vacant key that was left on a path that then failed, or by a previous daemon.
  * Returns true if a command was sent.
  */
-bool reservation_abandon_next(struct dsm_reservation *unit);
+bool reservation_abandon_next(struct dsm_reservation *pr);
 /** If it is time to check for a new holder, invalidate the state and return true. */
-bool reservation_look_for_heir(struct dsm_reservation *unit);
+bool reservation_poll_holder(struct dsm_reservation *pr);
 
 /* reservation-order.c */
-void reservation_begin(struct dsm_reservation *unit, const struct dsm_reservation_order *order);
+void reservation_begin(struct dsm_reservation *pr, const struct dsm_reservation_request *order);
 /** Take the request's next step in a stable state. Returns true if the record changed. */
-bool reservation_order_next(struct dsm_reservation *unit);
+bool reservation_request_next(struct dsm_reservation *pr);
 /** Whether a JOIN or UNFENCE request is running. */
-bool reservation_order_joins(const struct dsm_reservation *unit);
+bool reservation_request_joins(const struct dsm_reservation *pr);
 /** Whether a LEAVE request is running. */
-bool reservation_order_leaves(const struct dsm_reservation *unit);
+bool reservation_request_leaves(const struct dsm_reservation *pr);
 /** If the running CLEAR request has removed all keys, complete it and return true. */
-bool reservation_order_cleared(struct dsm_reservation *unit);
-void reservation_order_tick(struct dsm_reservation *unit);
+bool reservation_request_cleared(struct dsm_reservation *pr);
+void reservation_request_tick(struct dsm_reservation *pr);
 /** Let a waiting request proceed, or cancel it with @error. */
-void reservation_order_go(struct dsm_reservation *unit, int error);
+void reservation_request_proceed(struct dsm_reservation *pr, int error);
 /** Send a command that changes the LUN for the request. Too many of them fail the request. */
-void reservation_send_change(struct dsm_reservation *unit, enum reservation_step step,
+void reservation_send_change(struct dsm_reservation *pr, enum reservation_step step,
 			     struct dsm_reservation_nexus *through);
 /** Describe the owner of @key. */
-void reservation_describe(const struct dsm_reservation *unit, uint64_t key, char text[32]);
-__attribute__((format(printf, 3, 4))) void reservation_end(struct dsm_reservation *unit, int result,
+void reservation_describe(const struct dsm_reservation *pr, uint64_t key, char text[32]);
+__attribute__((format(printf, 3, 4))) void reservation_end(struct dsm_reservation *pr, int result,
 							   const char *format, ...);
 
 /* reservation-fence.c */
 /** Take the next step of a FENCE or PREEMPT. Returns like reservation_request_next(). */
-bool reservation_preempt(struct dsm_reservation *unit);
+bool reservation_preempt(struct dsm_reservation *pr);
 /** Likewise for any request if the port groups differ: preempt what is possible, then fail. */
-bool reservation_preempt_split(struct dsm_reservation *unit);
+bool reservation_preempt_split(struct dsm_reservation *pr);

@@ -8,133 +8,133 @@
  * Store the decision to stay off the LUN: its keys may disappear briefly, for example after a
  * target restart, and that must not let this node claim it. A refused request changes nothing.
  */
-static bool keep_off(struct dsm_reservation *unit, enum dsm_reservation_intent intent)
+static bool exclude_lun(struct dsm_reservation *pr, enum dsm_reservation_intent intent)
 {
-	if (unit->record.intent != DSM_RESERVATION_NEW)
-		return reservation_settle(unit);
-	unit->record.intent = intent;
-	unit->record.key = unit->config->key;
-	reservation_change_record(unit);
+	if (pr->record.intent != DSM_RESERVATION_NEW)
+		return reservation_on_stable(pr);
+	pr->record.intent = intent;
+	pr->record.key = pr->config->key;
+	reservation_change_record(pr);
 	return true;
 }
 
-static bool on_foreign(struct dsm_reservation *unit)
+static bool on_foreign(struct dsm_reservation *pr)
 {
-	char whose[32];
+	char owner[32];
 
-	reservation_key_describe(unit->facts.strange, unit->config->key, whose, sizeof(whose));
-	reservation_enter(unit, DSM_RESERVATION_STATE_FOREIGN, "it has the key %016llx: %s",
-			  (unsigned long long)unit->facts.strange, whose);
-	return keep_off(unit, DSM_RESERVATION_FOREIGN);
+	reservation_key_describe(pr->facts.foreign_key, pr->config->key, owner, sizeof(owner));
+	reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN, "it has the key %016llx: %s",
+			  (unsigned long long)pr->facts.foreign_key, owner);
+	return exclude_lun(pr, DSM_RESERVATION_FOREIGN);
 }
 
 /* Our key is registered unexpectedly. Whether it must be treated as another node's. */
-static bool is_twin(struct dsm_reservation *unit)
+static bool is_duplicate_id(struct dsm_reservation *pr)
 {
-	return unit->facts.twin || unit->support.status == SUPPORT_NO;
+	return pr->facts.twin || pr->support.status == SUPPORT_NO;
 }
 
 /* A joining node must see all keys, to rule out other clusters. */
-bool reservation_is_overcrowded(struct dsm_reservation *unit)
+bool reservation_too_many_keys(struct dsm_reservation *pr)
 {
-	if (!unit->facts.cut || unit->any_unit)
+	if (!pr->facts.cut || pr->any_unit)
 		return false;
-	reservation_enter(unit, DSM_RESERVATION_STATE_BLOCKED,
+	reservation_enter(pr, DSM_RESERVATION_STATE_BLOCKED,
 			  "it has more keys than can be read: `join --force` if none is of others");
 	return true;
 }
 
-bool reservation_on_new(struct dsm_reservation *unit)
+bool reservation_on_new(struct dsm_reservation *pr)
 {
-	const struct dsm_reservation_config *config = unit->config;
+	const struct dsm_reservation_config *config = pr->config;
 	/* Registrations that this node could not remove when it left are not a duplicate node. */
-	const uint64_t left = unit->record.intent == DSM_RESERVATION_OUT ? unit->record.key : 0;
-	const bool ours = left == config->key || unit->facts.own == 0;
+	const uint64_t left = pr->record.intent == DSM_RESERVATION_OUT ? pr->record.key : 0;
+	const bool key_is_expected = left == config->key || pr->facts.own == 0;
 
-	if (!unit->any_unit && unit->facts.strange != 0)
-		return on_foreign(unit);
-	if (reservation_is_overcrowded(unit))
-		return reservation_settle(unit);
-	if (!ours && !unit->facts.status_fresh && unit->support.status != SUPPORT_NO) {
-		reservation_send(unit, STEP_STATUS, reservation_reader(unit, false));
+	if (!pr->any_unit && pr->facts.foreign_key != 0)
+		return on_foreign(pr);
+	if (reservation_too_many_keys(pr))
+		return reservation_on_stable(pr);
+	if (!key_is_expected && !pr->facts.status_fresh && pr->support.status != SUPPORT_NO) {
+		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return false;
 	}
-	if (!ours && is_twin(unit) && !unit->any_unit) {
-		reservation_enter(unit, DSM_RESERVATION_STATE_TWIN,
+	if (!key_is_expected && is_duplicate_id(pr) && !pr->any_unit) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
 				  "key %016llx is registered already%s",
 				  (unsigned long long)config->key,
-				  unit->facts.twin ? ", by another node" : "");
-		return keep_off(unit, DSM_RESERVATION_TWIN);
+				  pr->facts.twin ? ", by another node" : "");
+		return exclude_lun(pr, DSM_RESERVATION_DUPLICATE_ID);
 	}
-	if (reservation_order_leaves(unit)) {
-		unit->record.intent = DSM_RESERVATION_OUT;
-		reservation_change_record(unit);
+	if (reservation_request_leaves(pr)) {
+		pr->record.intent = DSM_RESERVATION_OUT;
+		reservation_change_record(pr);
 		return true;
 	}
-	if (!config->join && !reservation_order_joins(unit)) {
-		reservation_enter(unit, DSM_RESERVATION_STATE_LEFT, "not joined yet");
-		return reservation_settle(unit);
+	if (!config->join && !reservation_request_joins(pr)) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT, "not joined yet");
+		return reservation_on_stable(pr);
 	}
-	unit->record = (struct dsm_reservation_record){
+	pr->record = (struct dsm_reservation_record){
 		.intent = DSM_RESERVATION_IN,
 		.key = config->key,
 		.old_key = left == config->key ? 0 : left,
-		.type = config->reserve ? reservation_type(unit) : SCSI_PR_TYPE_NONE,
+		.type = config->reserve ? reservation_type(pr) : SCSI_PR_TYPE_NONE,
 	};
-	unit->succeeds = !ours && is_twin(unit);
-	unit->errand.anew = false;
-	unit->restarted = false;
-	unit->vacant_on = 0;
-	unit->made = 0;
-	unit->inherited = 0;
-	unit->calm = reservation_calm(unit);
-	unit->alone = unit->facts.own == 0;
-	if (unit->alone)
-		reservation_settle_recents(unit);
-	reservation_forget_nexuses(unit, DSM_REGISTRATION_UNKNOWN);
-	reservation_enter(unit, DSM_RESERVATION_STATE_JOINING, "%s", "");
-	if (!unit->alone) /* the key may have belonged to another node that has since left */
-		reservation_doubt(unit);
-	reservation_change_record(unit);
+	pr->replaces_node = !key_is_expected && is_duplicate_id(pr);
+	pr->cur_request.anew = false;
+	pr->restarted = false;
+	pr->vacant_on = 0;
+	pr->made = 0;
+	pr->inherited = 0;
+	pr->calm = reservation_gen_offset(pr);
+	pr->alone = pr->facts.own == 0;
+	if (pr->alone)
+		reservation_confirm_all(pr);
+	reservation_reset_nexuses(pr, DSM_REGISTRATION_UNKNOWN);
+	reservation_enter(pr, DSM_RESERVATION_STATE_JOINING, "%s", "");
+	if (!pr->alone) /* the key may have belonged to another node that has since left */
+		reservation_invalidate(pr);
+	reservation_change_record(pr);
 	return true;
 }
 
-bool reservation_on_kept_off(struct dsm_reservation *unit)
+bool reservation_on_excluded(struct dsm_reservation *pr)
 {
-	const bool twin = unit->record.intent == DSM_RESERVATION_TWIN;
+	const bool duplicate_id = pr->record.intent == DSM_RESERVATION_DUPLICATE_ID;
 
 	/* Remove the registrations made before the collision was detected. */
-	if (reservation_withdraw(unit))
+	if (reservation_withdraw(pr))
 		return false;
 	/* A peer fenced this node first. Changing the ID must not undo that. */
-	if (unit->made > 0 && unit->facts.own == 0 && !unit->facts.cut &&
-	    !reservation_has_forgotten(unit)) {
-		reservation_fenced(unit);
+	if (pr->made > 0 && pr->facts.own == 0 && !pr->facts.cut &&
+	    !reservation_lun_lost_keys(pr)) {
+		reservation_fenced(pr);
 		return true;
 	}
 	/*
 	 * After an ID change, evaluate the LUN as a new node, unless the old key is still
 	 * registered.
 	 */
-	if (unit->record.key != unit->config->key &&
-	    (twin || (unit->facts.own == 0 && !unit->facts.cut))) {
-		unit->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW };
-		unit->made = 0;
-		reservation_doubt(unit);
-		reservation_change_record(unit);
+	if (pr->record.key != pr->config->key &&
+	    (duplicate_id || (pr->facts.own == 0 && !pr->facts.cut))) {
+		pr->record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_NEW };
+		pr->made = 0;
+		reservation_invalidate(pr);
+		reservation_change_record(pr);
 		return true;
 	}
-	if (twin && unit->facts.own == 0)
-		reservation_enter(unit, DSM_RESERVATION_STATE_TWIN,
+	if (duplicate_id && pr->facts.own == 0)
+		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
 				  "another node had this node's key; `join` if that is over");
-	else if (!twin && unit->facts.strange == 0)
-		reservation_enter(unit, DSM_RESERVATION_STATE_FOREIGN,
+	else if (!duplicate_id && pr->facts.foreign_key == 0)
+		reservation_enter(pr, DSM_RESERVATION_STATE_FOREIGN,
 				  "it had keys of others; `join` if it is not theirs any more");
-	else if (!twin)
-		return on_foreign(unit);
-	else if (unit->state != DSM_RESERVATION_STATE_TWIN)
-		reservation_enter(unit, DSM_RESERVATION_STATE_TWIN,
+	else if (!duplicate_id)
+		return on_foreign(pr);
+	else if (pr->state != DSM_RESERVATION_STATE_DUPLICATE_ID)
+		reservation_enter(pr, DSM_RESERVATION_STATE_DUPLICATE_ID,
 				  "key %016llx is registered already",
-				  (unsigned long long)unit->record.key);
-	return reservation_settle(unit);
+				  (unsigned long long)pr->record.key);
+	return reservation_on_stable(pr);
 }

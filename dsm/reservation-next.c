@@ -9,67 +9,67 @@
 
 #include "reservation-internal.h"
 
-#define TURNS_MAX 8          /* an iteration without a command changes the record; a few suffice */
-#define RESTLESS_MAX 400     /* commands before a forced delay; 64 paths need about half of this */
-#define RESTLESS_PAUSE_MS 1000
+#define ITERATIONS_MAX 8          /* an iteration without a command changes the record; a few suffice */
+#define BURST_COMMANDS_MAX 400     /* commands before a forced delay; 64 paths need about half of this */
+#define BURST_DELAY_MS 1000
 
-void reservation_doubt(struct dsm_reservation *unit)
+void reservation_invalidate(struct dsm_reservation *pr)
 {
-	unit->facts.keys_fresh = false;
-	unit->facts.reservation_fresh = false;
-	unit->facts.status_fresh = false;
-	unit->doubted = true;
+	pr->facts.keys_fresh = false;
+	pr->facts.reservation_fresh = false;
+	pr->facts.status_fresh = false;
+	pr->doubted = true;
 }
 
 /*
  * The LUN blocks a fenced node only while it is reserved. The fencing node may leave, and release
  * the reservation, before this node has read the keys. So I/O must stop now.
  */
-void reservation_alarm(struct dsm_reservation *unit)
+void reservation_on_preempt_ua(struct dsm_reservation *pr)
 {
-	reservation_doubt(unit);
-	unit->alarm = true;
+	reservation_invalidate(pr);
+	pr->alarm = true;
 }
 
-void reservation_enter(struct dsm_reservation *unit, enum dsm_reservation_state state,
+void reservation_enter(struct dsm_reservation *pr, enum dsm_reservation_state state,
 		       const char *format, ...)
 {
-	char reason[sizeof(unit->reason)];
+	char reason[sizeof(pr->reason)];
 	va_list arguments;
 
 	va_start(arguments, format);
 	vsnprintf(reason, sizeof(reason), format, arguments);
 	va_end(arguments);
-	if (unit->state == state && strcmp(unit->reason, reason) == 0)
+	if (pr->state == state && strcmp(pr->reason, reason) == 0)
 		return;
-	unit->todo |= DSM_RESERVATION_DO_LOG;
-	unit->state = state;
-	memcpy(unit->reason, reason, sizeof(reason));
+	pr->todo |= DSM_RESERVATION_DO_LOG;
+	pr->state = state;
+	memcpy(pr->reason, reason, sizeof(reason));
 }
 
-void reservation_change_record(struct dsm_reservation *unit)
+void reservation_change_record(struct dsm_reservation *pr)
 {
-	memcpy(unit->record.boot, unit->config->boot, strlen(unit->config->boot) + 1);
-	unit->unstored = true;
+	memcpy(pr->record.boot, pr->config->boot, strlen(pr->config->boot) + 1);
+	pr->unstored = true;
 }
 
-bool reservation_settle(struct dsm_reservation *unit)
+bool reservation_on_stable(struct dsm_reservation *pr)
 {
-	unit->restless = 0;
-	unit->alarm = false;
-	if (unit->suspect) {
-		unit->suspect = false;
-		unit->checks++;
-		unit->todo |= DSM_RESERVATION_DO_GATE;
+	pr->restless = 0;
+	pr->alarm = false;
+	if (pr->suspect) {
+		pr->suspect = false;
+		pr->checks++;
+		pr->todo |= DSM_RESERVATION_DO_GATE;
 	}
-	return reservation_order_next(unit);
+	return reservation_request_next(pr);
 }
 
-void reservation_fenced(struct dsm_reservation *unit)
+void reservation_fenced(struct dsm_reservation *pr)
 {
-	unit->record.intent = DSM_RESERVATION_FENCED;
-	reservation_change_record(unit);
-	reservation_enter(unit, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
+	pr->record.intent = DSM_RESERVATION_FENCED;
+	reservation_change_record(pr);
+	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
 }
 
 /*
@@ -77,109 +77,109 @@ void reservation_fenced(struct dsm_reservation *unit)
  * because the node that fenced this one may have left. Every new registration increments
  * PRGENERATION, so if there are more keys than that, some survived the restart.
  */
-bool reservation_has_forgotten(const struct dsm_reservation *unit)
+bool reservation_lun_lost_keys(const struct dsm_reservation *pr)
 {
-	const struct dsm_reservation_record *record = &unit->record;
+	const struct dsm_reservation_record *record = &pr->record;
 	const bool back = record->confirmed &&
-			  reservation_is_before(unit->facts.generation, record->generation);
+			  reservation_is_before(pr->facts.generation, record->generation);
 
-	return (unit->restarted || back) && unit->facts.generation >= unit->facts.total;
+	return (pr->restarted || back) && pr->facts.generation >= pr->facts.total;
 }
 
-bool reservation_keeps_keys(const struct dsm_reservation *unit)
+bool reservation_uses_aptpl(const struct dsm_reservation *pr)
 {
-	return unit->config->aptpl && unit->support.aptpl;
+	return pr->config->aptpl && pr->support.aptpl;
 }
 
 /* ---- fenced ---- */
 
-static bool on_fenced(struct dsm_reservation *unit)
+static bool on_fenced(struct dsm_reservation *pr)
 {
-	if (strcmp(unit->record.boot, unit->config->boot) != 0) {
-		reservation_enter(unit, DSM_RESERVATION_STATE_LEFT,
+	if (strcmp(pr->record.boot, pr->config->boot) != 0) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_LEFT,
 				  "it was fenced before this boot; `join` to return");
-		return reservation_settle(unit);
+		return reservation_on_stable(pr);
 	}
-	reservation_enter(unit, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
+	reservation_enter(pr, DSM_RESERVATION_STATE_FENCED, "its key was taken away");
 	/* Remove the registrations made before the fence was detected. */
-	if (unit->facts.own > 0 && reservation_unregister_next(unit, true))
+	if (pr->facts.own > 0 && reservation_unregister_next(pr, true))
 		return false;
-	return reservation_settle(unit);
+	return reservation_on_stable(pr);
 }
 
 /* ---- one iteration ---- */
 
 /* Send the next read that is needed. Returns true if the observed state is complete. */
-static bool read_next(struct dsm_reservation *unit)
+static bool read_next(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *reader = reservation_reader(unit, false);
-	const struct reservation_facts *facts = &unit->facts;
+	struct dsm_reservation_nexus *reader = reservation_pick_nexus(pr, false);
+	const struct reservation_facts *facts = &pr->facts;
 
 	if (!reader) {
 		if (!facts->keys_known)
-			reservation_enter(unit, DSM_RESERVATION_STATE_UNKNOWN,
+			reservation_enter(pr, DSM_RESERVATION_STATE_UNKNOWN,
 					  "no path answers");
 		return false;
 	}
 	if (!facts->keys_fresh)
-		reservation_send(unit, STEP_KEYS, reader);
-	else if (!unit->unsupported && !unit->support.asked)
-		reservation_send(unit, STEP_CAPABILITIES, reader);
+		reservation_send(pr, STEP_KEYS, reader);
+	else if (!pr->unsupported && !pr->support.asked)
+		reservation_send(pr, STEP_CAPABILITIES, reader);
 	else if (!facts->reservation_fresh)
-		reservation_send(unit, STEP_RESERVATION, reader);
+		reservation_send(pr, STEP_RESERVATION, reader);
 	else
-		return unit->unsupported || !reservation_group_next(unit);
+		return pr->unsupported || !reservation_group_next(pr);
 	return false;
 }
 
-static bool judge(struct dsm_reservation *unit)
+static bool evaluate(struct dsm_reservation *pr)
 {
-	unit->errand.read = true;
-	if (unit->unsupported) {
-		reservation_enter(unit, DSM_RESERVATION_STATE_UNSUPPORTED,
+	pr->cur_request.read = true;
+	if (pr->unsupported) {
+		reservation_enter(pr, DSM_RESERVATION_STATE_UNSUPPORTED,
 				  "the unit has no persistent reservations");
-		return reservation_settle(unit);
+		return reservation_on_stable(pr);
 	}
-	if (unit->errand.anew)
-		return reservation_on_new(unit);
-	switch (unit->record.intent) {
+	if (pr->cur_request.anew)
+		return reservation_on_new(pr);
+	switch (pr->record.intent) {
 	case DSM_RESERVATION_NEW:
-		return reservation_on_new(unit);
+		return reservation_on_new(pr);
 	case DSM_RESERVATION_OUT:
-		return reservation_on_out(unit);
+		return reservation_on_out(pr);
 	case DSM_RESERVATION_IN:
-		return reservation_on_in(unit);
+		return reservation_on_in(pr);
 	case DSM_RESERVATION_LOST:
-		return reservation_on_lost(unit);
+		return reservation_on_lost(pr);
 	case DSM_RESERVATION_FOREIGN:
-	case DSM_RESERVATION_TWIN:
-		return reservation_on_kept_off(unit);
+	case DSM_RESERVATION_DUPLICATE_ID:
+		return reservation_on_excluded(pr);
 	case DSM_RESERVATION_FENCED:
 		break;
 	}
-	return on_fenced(unit);
+	return on_fenced(pr);
 }
 
-static bool take_turn(struct dsm_reservation *unit)
+static bool iterate(struct dsm_reservation *pr)
 {
-	if (unit->unstored) {
-		unit->unstored = false;
-		unit->storing = true;
-		unit->todo |= DSM_RESERVATION_DO_STORE;
+	if (pr->unstored) {
+		pr->unstored = false;
+		pr->storing = true;
+		pr->todo |= DSM_RESERVATION_DO_STORE;
 		return false;
 	}
-	if (unit->restless > RESTLESS_MAX) {
-		unit->restless = 0;
-		unit->pause_until_ms = unit->now_ms + RESTLESS_PAUSE_MS;
+	if (pr->restless > BURST_COMMANDS_MAX) {
+		pr->restless = 0;
+		pr->pause_until_ms = pr->now_ms + BURST_DELAY_MS;
 		return false;
 	}
-	return read_next(unit) && judge(unit);
+	return read_next(pr) && evaluate(pr);
 }
 
-void reservation_next(struct dsm_reservation *unit)
+void reservation_next(struct dsm_reservation *pr)
 {
-	for (unsigned int turn = 0; turn < TURNS_MAX; turn++)
-		if (unit->step != STEP_NONE || unit->storing ||
-		    unit->pause_until_ms > unit->now_ms || !take_turn(unit))
+	for (unsigned int iteration = 0; iteration < ITERATIONS_MAX; iteration++)
+		if (pr->step != STEP_NONE || pr->storing ||
+		    pr->pause_until_ms > pr->now_ms || !iterate(pr))
 			return;
 }

@@ -8,36 +8,36 @@
 
 #include "reservation-internal.h"
 
-#define GHOSTS_MAX 32      /* limit on stale registrations: a LUN lists 1,023 keys for all nodes */
-#define MOVE_PAUSE_MS 1000 /* time for I/O to finish on paths about to be preempted */
-#define REST_FIRST_MS 200
-#define REST_MAX_MS 60000 /* pathd's limit on the backoff of a refused nexus */
+#define STALE_REGISTRATIONS_MAX 32      /* limit on stale registrations: a LUN lists 1,023 keys for all nodes */
+#define MOVE_DELAY_MS 1000 /* time for I/O to finish on paths about to be preempted */
+#define BACKOFF_FIRST_MS 200
+#define BACKOFF_MAX_MS 60000 /* pathd's limit on the backoff of a refused nexus */
 
-struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *unit, uint32_t path_id)
+struct dsm_reservation_nexus *reservation_nexus(struct dsm_reservation *pr, uint32_t path_id)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].path.id == path_id)
-			return &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.id == path_id)
+			return &pr->nexuses[i];
 	return NULL;
 }
 
-bool reservation_ready(const struct dsm_reservation *unit,
+bool reservation_ready(const struct dsm_reservation *pr,
 		       const struct dsm_reservation_nexus *nexus)
 {
-	return nexus->path.nexus != 0 && nexus->rest_until_ms <= unit->now_ms;
+	return nexus->path.nexus != 0 && nexus->backoff_until_ms <= pr->now_ms;
 }
 
-struct dsm_reservation_nexus *reservation_reader(struct dsm_reservation *unit, bool registered)
+struct dsm_reservation_nexus *reservation_pick_nexus(struct dsm_reservation *pr, bool registered)
 {
 	struct dsm_reservation_nexus *found = NULL;
 	unsigned int best = UINT_MAX;
 
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 		const bool has_key = nexus->registration == DSM_REGISTRATION_YES && !nexus->old;
-		const unsigned int rank = 2 * (unit->errand.running && nexus->mute) + !has_key;
+		const unsigned int rank = 2 * (pr->cur_request.running && nexus->mute) + !has_key;
 
-		if (!reservation_ready(unit, nexus) || (registered && !has_key) ||
+		if (!reservation_ready(pr, nexus) || (registered && !has_key) ||
 		    rank >= best)
 			continue;
 		found = nexus;
@@ -46,12 +46,12 @@ struct dsm_reservation_nexus *reservation_reader(struct dsm_reservation *unit, b
 	return found;
 }
 
-void reservation_rest(struct dsm_reservation *unit, struct dsm_reservation_nexus *nexus,
+void reservation_backoff(struct dsm_reservation *pr, struct dsm_reservation_nexus *nexus,
 		      const char *why)
 {
-	nexus->rest_ms = nexus->rest_ms ? MIN_OF(nexus->rest_ms * 2, (uint32_t)REST_MAX_MS)
-					: REST_FIRST_MS;
-	nexus->rest_until_ms = unit->now_ms + nexus->rest_ms;
+	nexus->nexus_backoff_ms = nexus->nexus_backoff_ms ? MIN_OF(nexus->nexus_backoff_ms * 2, (uint32_t)BACKOFF_MAX_MS)
+					: BACKOFF_FIRST_MS;
+	nexus->backoff_until_ms = pr->now_ms + nexus->nexus_backoff_ms;
 	if (!why)
 		return;
 	nexus->registration = DSM_REGISTRATION_REFUSED;
@@ -60,113 +60,113 @@ void reservation_rest(struct dsm_reservation *unit, struct dsm_reservation_nexus
 	snprintf(nexus->reason, sizeof(nexus->reason), "%s", why);
 }
 
-void reservation_forget_nexuses(struct dsm_reservation *unit, enum dsm_registration registration)
+void reservation_reset_nexuses(struct dsm_reservation *pr, enum dsm_registration registration)
 {
-	unit->elder = 0;
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	pr->anchor_port = 0;
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		nexus->registration = registration;
 		nexus->confirmed = false;
 		nexus->old = false;
-		nexus->elder = false;
+		nexus->anchor_port = false;
 		nexus->shown = false;
 		nexus->guess = GUESS_NONE;
-		nexus->rest_until_ms = 0;
-		nexus->rest_ms = 0;
+		nexus->backoff_until_ms = 0;
+		nexus->nexus_backoff_ms = 0;
 	}
 }
 
 /* ---- registering ---- */
 
 /* Prefer READ FULL STATUS for finding a nexus's key, because it changes nothing. */
-static bool can_look(const struct dsm_reservation *unit, const struct dsm_reservation_nexus *nexus)
+static bool should_read_status(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
 {
-	const struct reservation_facts *facts = &unit->facts;
+	const struct reservation_facts *facts = &pr->facts;
 
 	return nexus->registration == DSM_REGISTRATION_UNKNOWN && nexus->guess == GUESS_NONE &&
 	       nexus->path.initiator && (facts->cut || facts->own + facts->old > 0) &&
 	       !facts->status_fresh &&
-	       unit->support.status != SUPPORT_NO;
+	       pr->support.status != SUPPORT_NO;
 }
 
-bool reservation_makes_key(enum reservation_step step)
+bool reservation_step_registers(enum reservation_step step)
 {
-	return step == STEP_REGISTER || step == STEP_RETURN || step == STEP_REGISTER_ANY;
+	return step == STEP_REGISTER || step == STEP_REGISTER_SPARE || step == STEP_REGISTER_ANY;
 }
 
-static enum reservation_step register_step(const struct dsm_reservation *unit,
+static enum reservation_step register_step(const struct dsm_reservation *pr,
 					   struct dsm_reservation_nexus *nexus)
 {
 	if (nexus->old)
 		return STEP_REGISTER_OLD;
-	if (can_look(unit, nexus))
+	if (should_read_status(pr, nexus))
 		return STEP_STATUS;
-	if (nexus->guess == GUESS_OLD && unit->record.old_key == 0)
+	if (nexus->guess == GUESS_OLD && pr->record.old_key == 0)
 		nexus->guess = GUESS_SPARE;
-	if (nexus->guess >= GUESS_SPARE + unit->facts.spares)
+	if (nexus->guess >= GUESS_SPARE + pr->facts.spares)
 		nexus->guess = GUESS_OTHER;
 	switch ((enum reservation_guess)nexus->guess) {
 	case GUESS_NONE:
 		return STEP_REGISTER;
-	case GUESS_OURS:
+	case GUESS_OWN:
 		return STEP_REGISTER_SAME;
 	case GUESS_OLD:
 		return STEP_REGISTER_OLD;
 	case GUESS_OTHER:
-		return unit->any_key ? STEP_REGISTER_ANY : STEP_NONE;
+		return pr->any_key ? STEP_REGISTER_ANY : STEP_NONE;
 	case GUESS_SPARE:
 		break;
 	}
-	return STEP_RETURN;
+	return STEP_REGISTER_SPARE;
 }
 
-bool reservation_register_next(struct dsm_reservation *unit)
+bool reservation_register_next(struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 		enum reservation_step step;
 
-		if (!reservation_ready(unit, nexus) ||
+		if (!reservation_ready(pr, nexus) ||
 		    (nexus->registration == DSM_REGISTRATION_YES && !nexus->old))
 			continue;
 		if (nexus->registration == DSM_REGISTRATION_REFUSED)
 			nexus->registration = DSM_REGISTRATION_UNKNOWN;
-		step = register_step(unit, nexus);
+		step = register_step(pr, nexus);
 		if (step == STEP_NONE) {
-			reservation_rest(unit, nexus,
+			reservation_backoff(pr, nexus,
 					 "it has another key: `pathctl pr unfence` puts ours there");
 			continue;
 		}
-		if (!reservation_makes_key(step) ||
-		    !reservation_note_doubt(unit, nexus))
-			reservation_send(unit, step, nexus);
+		if (!reservation_step_registers(step) ||
+		    !reservation_note_unconfirmed(pr, nexus))
+			reservation_send(pr, step, nexus);
 		return true;
 	}
 	return false;
 }
 
-bool reservation_unregister_next(struct dsm_reservation *unit, bool recent)
+bool reservation_unregister_next(struct dsm_reservation *pr, bool only_unconfirmed)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
-		if (!reservation_ready(unit, nexus) || nexus->registration == DSM_REGISTRATION_NO ||
-		    (recent && !nexus->late &&
-		     nexus->recent + nexus->carried + unit->inherited == 0))
+		if (!reservation_ready(pr, nexus) || nexus->registration == DSM_REGISTRATION_NO ||
+		    (only_unconfirmed && !nexus->late &&
+		     nexus->unconfirmed_regs + nexus->carried + pr->inherited == 0))
 			continue;
-		reservation_send(unit, recent && reservation_is_held(unit) ? STEP_VACATE
+		reservation_send(pr, only_unconfirmed && reservation_is_held(pr) ? STEP_VACATE
 									   : STEP_UNREGISTER, nexus);
 		return true;
 	}
 	return false;
 }
 
-bool reservation_is_resting(const struct dsm_reservation *unit)
+bool reservation_has_registered(const struct dsm_reservation *pr)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].path.nexus != 0 &&
-		    unit->nexuses[i].registration != DSM_REGISTRATION_NO)
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.nexus != 0 &&
+		    pr->nexuses[i].registration != DSM_REGISTRATION_NO)
 			return true;
 	return false;
 }
@@ -176,57 +176,57 @@ bool reservation_is_resting(const struct dsm_reservation *unit)
 /*
  * One PREEMPT of our key removes the registrations of vanished nexuses. It needs a registered path.
  */
-bool reservation_sweep(struct dsm_reservation *unit, uint32_t registrations)
+bool reservation_sweep(struct dsm_reservation *pr, uint32_t registrations)
 {
-	struct dsm_reservation_nexus *through = reservation_reader(unit, true);
+	struct dsm_reservation_nexus *through = reservation_pick_nexus(pr, true);
 	uint32_t reachable = 0;
 
-	if (unit->swept || !through || through->registration != DSM_REGISTRATION_YES)
+	if (pr->swept || !through || through->registration != DSM_REGISTRATION_YES)
 		return false;
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		reachable += reservation_ready(unit, &unit->nexuses[i]) &&
-			     unit->nexuses[i].registration == DSM_REGISTRATION_YES;
-	if (unit->record.old_key == 0 && registrations <= reachable)
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		reachable += reservation_ready(pr, &pr->nexuses[i]) &&
+			     pr->nexuses[i].registration == DSM_REGISTRATION_YES;
+	if (pr->record.old_key == 0 && registrations <= reachable)
 		return false;
-	unit->swept = true;
-	reservation_send(unit, STEP_SWEEP, through);
+	pr->swept = true;
+	reservation_send(pr, STEP_SWEEP, through);
 	return true;
 }
 
-struct dsm_reservation_nexus *reservation_gather(struct dsm_reservation *unit)
+struct dsm_reservation_nexus *reservation_prepare_move(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_nexus *mover = reservation_reader(unit, true);
+	struct dsm_reservation_nexus *mover = reservation_pick_nexus(pr, true);
 
-	if (!mover || (unit->moving && unit->mover == mover->path.id))
+	if (!mover || (pr->moving && pr->mover == mover->path.id))
 		return mover;
-	unit->moving = true;
-	unit->mover = mover->path.id;
-	unit->pause_until_ms = unit->now_ms + MOVE_PAUSE_MS;
+	pr->moving = true;
+	pr->mover = mover->path.id;
+	pr->pause_until_ms = pr->now_ms + MOVE_DELAY_MS;
 	return NULL;
 }
 
 /* Whether preempting our own key preserves the sender's registration. SPC-4, "Preempting". */
-static bool keeps_sender(const struct dsm_reservation *unit)
+static bool keeps_sender(const struct dsm_reservation *pr)
 {
-	const struct scsi_pr_reservation *present = &unit->facts.reservation;
+	const struct scsi_pr_reservation *present = &pr->facts.reservation;
 
-	return unit->config->keeps_sender || scsi_pr_type_all_hold(present->type) ||
-	       (present->type != SCSI_PR_TYPE_NONE && present->key == unit->record.key);
+	return pr->config->keeps_sender || scsi_pr_type_all_hold(present->type) ||
+	       (present->type != SCSI_PR_TYPE_NONE && present->key == pr->record.key);
 }
 
-bool reservation_sweep_ghosts(struct dsm_reservation *unit)
+bool reservation_sweep_stale(struct dsm_reservation *pr)
 {
 	struct dsm_reservation_nexus *mover;
 
-	if (unit->errand.running || unit->suspect)
+	if (pr->cur_request.running || pr->suspect)
 		return false;
-	if ((unit->facts.own <= unit->nexus_count + GHOSTS_MAX && !unit->succeeds) ||
-	    !keeps_sender(unit)) {
-		unit->moving = false;
+	if ((pr->facts.own <= pr->nexus_count + STALE_REGISTRATIONS_MAX && !pr->replaces_node) ||
+	    !keeps_sender(pr)) {
+		pr->moving = false;
 		return false;
 	}
-	mover = reservation_gather(unit);
+	mover = reservation_prepare_move(pr);
 	if (mover)
-		reservation_send(unit, STEP_MOVE, mover);
+		reservation_send(pr, STEP_MOVE, mover);
 	return true;
 }

@@ -7,9 +7,9 @@
 
 #include "reservation-internal.h"
 
-static bool is_this_boot(const struct dsm_reservation *unit)
+static bool is_this_boot(const struct dsm_reservation *pr)
 {
-	return strcmp(unit->record.boot, unit->config->boot) == 0;
+	return strcmp(pr->record.boot, pr->config->boot) == 0;
 }
 
 /*
@@ -18,84 +18,84 @@ static bool is_this_boot(const struct dsm_reservation *unit)
  * some keys were removed since, possibly this node's. Neither applies after a mere daemon restart,
  * because other nodes may join and leave at any time.
  */
-static bool is_of_another(const struct dsm_reservation *unit)
+static bool key_is_another_hosts(const struct dsm_reservation *pr)
 {
-	if (unit->facts.status_fresh)
-		return unit->facts.twin && (unit->facts.ours == 0 || !is_this_boot(unit));
-	return !is_this_boot(unit) && reservation_count_sure(unit) == 0 &&
-	       reservation_calm(unit) != unit->record.calm;
+	if (pr->facts.status_fresh)
+		return pr->facts.twin && (pr->facts.ours == 0 || !is_this_boot(pr));
+	return !is_this_boot(pr) && reservation_count_registered(pr) == 0 &&
+	       reservation_gen_offset(pr) != pr->record.calm;
 }
 
 /*
  * Test whether one of this node's ports still has our key; a PREEMPT would have removed it from
  * all. This does not work if the last registration may have been executed after a fence.
  */
-static bool ask_port(struct dsm_reservation *unit)
+static bool test_own_port(struct dsm_reservation *pr)
 {
-	if (unit->facts.status_fresh || unit->inherited > 0 || !is_of_another(unit))
+	if (pr->facts.status_fresh || pr->inherited > 0 || !key_is_another_hosts(pr))
 		return false;
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
 
 		if (nexus->registration != DSM_REGISTRATION_UNKNOWN ||
-		    !reservation_ready(unit, nexus))
+		    !reservation_ready(pr, nexus))
 			continue;
-		reservation_send(unit, STEP_WITNESS, nexus);
+		reservation_send(pr, STEP_CHECK_FENCED, nexus);
 		return true;
 	}
 	return false;
 }
 
-bool reservation_meet_twin(struct dsm_reservation *unit, bool *again)
+bool reservation_check_duplicate_id(struct dsm_reservation *pr, bool *again)
 {
-	const bool calm = unit->support.status != SUPPORT_YES ||
-			  (!unit->alarm && reservation_calm(unit) == unit->calm);
+	const bool no_key_removed = pr->support.status != SUPPORT_YES ||
+			  (!pr->alarm && reservation_gen_offset(pr) == pr->calm);
 	/*
 	 * The generation offset can look unchanged if another node registers several ports in one
 	 * command.
 	 */
-	const bool replaced = unit->facts.status_fresh && unit->facts.status_complete &&
-			      unit->facts.twin && unit->facts.ours == 0;
+	const bool replaced = pr->facts.status_fresh && pr->facts.status_complete &&
+			      pr->facts.twin && pr->facts.ours == 0;
 
 	*again = false;
-	if ((unit->recognized && calm && !replaced) || unit->any_unit || !unit->record.confirmed ||
-	    unit->facts.own + unit->facts.old == 0)
+	if ((pr->own_key_verified && no_key_removed && !replaced) || pr->any_unit || !pr->record.confirmed ||
+	    pr->facts.own + pr->facts.old == 0)
 		return false;
-	if (unit->support.status != SUPPORT_NO && !unit->facts.status_fresh) {
-		reservation_send(unit, STEP_STATUS, reservation_reader(unit, false));
+	if (pr->support.status != SUPPORT_NO && !pr->facts.status_fresh) {
+		reservation_send(pr, STEP_STATUS, reservation_pick_nexus(pr, false));
 		return true;
 	}
 	/* Our key was removed since READ KEYS, or READ FULL STATUS omits it. Count once more. */
-	if (unit->facts.status_fresh && unit->facts.status_complete && unit->facts.shown == 0 &&
-	    !unit->counted_again) {
-		unit->counted_again = true;
-		unit->facts.keys_fresh = false;
+	if (pr->facts.status_fresh && pr->facts.status_complete && pr->facts.shown == 0 &&
+	    !pr->counted_again) {
+		pr->counted_again = true;
+		pr->facts.keys_fresh = false;
 		*again = true;
 		return true;
 	}
-	unit->counted_again = false;
-	if (ask_port(unit))
+	pr->counted_again = false;
+	if (test_own_port(pr))
 		return true;
-	unit->recognized = !is_of_another(unit);
-	if (unit->recognized)
+	pr->own_key_verified = !key_is_another_hosts(pr);
+	if (pr->own_key_verified)
 		return false;
 	*again = true;
-	if (is_this_boot(unit)) /* writes from before the fence may still be queued */
-		reservation_fenced(unit);
+	if (is_this_boot(pr)) /* writes from before the fence may still be queued */
+		reservation_fenced(pr);
 	else
-		unit->record.intent = DSM_RESERVATION_TWIN;
-	unit->unstored = true;
+		pr->record.intent = DSM_RESERVATION_DUPLICATE_ID;
+	pr->unstored = true;
 	return true;
 }
 
-bool reservation_keep_calm(struct dsm_reservation *unit)
+bool reservation_store_offset(struct dsm_reservation *pr)
 {
-	struct dsm_reservation_record *record = &unit->record;
+	struct dsm_reservation_record *record = &pr->record;
 
-	if (!record->confirmed || record->doubts > 0 || record->calm == unit->calm ||
-	    unit->support.status == SUPPORT_YES)
+	if (!record->confirmed || record->doubts > 0 || record->calm == pr->calm ||
+	    pr->support.status == SUPPORT_YES)
 		return false;
-	record->calm = unit->calm;
-	unit->unstored = true;
+	record->calm = pr->calm;
+	pr->unstored = true;
 	return true;
 }

@@ -18,57 +18,57 @@ size_t dsm_reservation_size(void)
 	return sizeof(struct dsm_reservation);
 }
 
-void dsm_reservation_init(struct dsm_reservation *unit, const struct dsm_reservation_config *config,
+void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservation_config *config,
 			  const struct dsm_reservation_record *record, uint64_t now_ms)
 {
-	unit->config = config;
-	unit->now_ms = now_ms;
+	pr->config = config;
+	pr->now_ms = now_ms;
 	if (!record)
 		return;
-	unit->record = *record;
-	unit->inherited = record->doubts;
-	unit->calm = record->calm;
-	unit->alone = !record->confirmed;
+	pr->record = *record;
+	pr->inherited = record->doubts;
+	pr->calm = record->calm;
+	pr->alone = !record->confirmed;
 }
 
 /* ---- paths ---- */
 
-static void on_path_up(struct dsm_reservation *unit, const struct dsm_reservation_path *path)
+static void on_path_up(struct dsm_reservation *pr, const struct dsm_reservation_path *path)
 {
-	struct dsm_reservation_nexus *nexus = reservation_nexus(unit, path->id);
+	struct dsm_reservation_nexus *nexus = reservation_nexus(pr, path->id);
 	uint8_t carried = 0;
-	bool late = false, elder = false, shown = false;
+	bool late = false, anchor_port = false, shown = false;
 
 	if (nexus && nexus->path.nexus == path->nexus) {
 		nexus->path = *path;
 		return;
 	}
-	if (!nexus && unit->nexus_count == ARRAY_SIZE(unit->nexuses))
+	if (!nexus && pr->nexus_count == ARRAY_SIZE(pr->nexuses))
 		return;
 	if (nexus) {
-		carried = (uint8_t)(nexus->recent + nexus->carried);
+		carried = (uint8_t)(nexus->unconfirmed_regs + nexus->carried);
 		late = nexus->late;
-		elder = nexus->elder;
+		anchor_port = nexus->anchor_port;
 		shown = nexus->shown;
 	} else {
-		nexus = &unit->nexuses[unit->nexus_count++];
+		nexus = &pr->nexuses[pr->nexus_count++];
 	}
 	*nexus = (struct dsm_reservation_nexus){
 		.path = *path,
 		.carried = carried,
 		.late = late,
-		.elder = elder,
+		.anchor_port = anchor_port,
 		.shown = shown,
-		.since_ms = unit->now_ms,
+		.since_ms = pr->now_ms,
 	};
-	reservation_doubt(unit);
-	if (unit->unsupported)
-		unit->support.asked = false;
+	reservation_invalidate(pr);
+	if (pr->unsupported)
+		pr->support.asked = false;
 }
 
-static void on_path_down(struct dsm_reservation *unit, uint32_t path_id)
+static void on_path_down(struct dsm_reservation *pr, uint32_t path_id)
 {
-	struct dsm_reservation_nexus *nexus = reservation_nexus(unit, path_id);
+	struct dsm_reservation_nexus *nexus = reservation_nexus(pr, path_id);
 
 	if (!nexus || nexus->path.nexus == 0)
 		return;
@@ -79,32 +79,32 @@ static void on_path_down(struct dsm_reservation *unit, uint32_t path_id)
 	nexus->guess = GUESS_NONE;
 	nexus->conflicts = 0;
 	nexus->reason[0] = '\0';
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].path.nexus != 0)
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.nexus != 0)
 			return;
-	unit->recognized = false; /* with no path left, changes on the LUN go unnoticed */
+	pr->own_key_verified = false; /* with no path left, changes on the LUN go unnoticed */
 }
 
-static void on_path_gone(struct dsm_reservation *unit, uint32_t path_id)
+static void on_path_gone(struct dsm_reservation *pr, uint32_t path_id)
 {
-	struct dsm_reservation_nexus *nexus = reservation_nexus(unit, path_id);
+	struct dsm_reservation_nexus *nexus = reservation_nexus(pr, path_id);
 
 	if (!nexus)
 		return;
-	unit->recent_gone += nexus->recent + nexus->carried;
-	*nexus = unit->nexuses[--unit->nexus_count];
+	pr->unconfirmed_removed += nexus->unconfirmed_regs + nexus->carried;
+	*nexus = pr->nexuses[--pr->nexus_count];
 }
 
 /* ---- external events ---- */
 
-static void on_suspect(struct dsm_reservation *unit, const struct dsm_reservation_event *event)
+static void on_suspect(struct dsm_reservation *pr, const struct dsm_reservation_event *event)
 {
-	struct dsm_reservation_nexus *nexus = reservation_nexus(unit, event->path.id);
+	struct dsm_reservation_nexus *nexus = reservation_nexus(pr, event->path.id);
 
-	reservation_doubt(unit);
-	unit->suspect = true;
+	reservation_invalidate(pr);
+	pr->suspect = true;
 	if (event->preempted)
-		reservation_alarm(unit);
+		reservation_on_preempt_ua(pr);
 	if (!event->conflict)
 		return;
 	if (!nexus || nexus->path.nexus != event->path.nexus || !nexus->confirmed)
@@ -113,35 +113,35 @@ static void on_suspect(struct dsm_reservation *unit, const struct dsm_reservatio
 	nexus->confirmed = false;
 	/* With two sessions to one portal group, LIO allows I/O on only one of them. */
 	if (++nexus->conflicts >= CONFLICTS_MAX)
-		reservation_rest(unit, nexus, "the unit refuses I/O although it has the key");
+		reservation_backoff(pr, nexus, "the unit refuses I/O although it has the key");
 }
 
-static void on_stored(struct dsm_reservation *unit, int error)
+static void on_stored(struct dsm_reservation *pr, int error)
 {
-	if (!unit->storing)
+	if (!pr->storing)
 		return;
-	unit->storing = false;
+	pr->storing = false;
 	if (error == 0)
 		return;
-	unit->unstored = true;
-	unit->pause_until_ms = unit->now_ms + STORE_PAUSE_MS;
-	if (unit->errand.running)
-		reservation_end(unit, -EIO, "the state database cannot be written");
+	pr->unstored = true;
+	pr->pause_until_ms = pr->now_ms + STORE_PAUSE_MS;
+	if (pr->cur_request.running)
+		reservation_end(pr, -EIO, "the state database cannot be written");
 }
 
-static uint64_t check_at(const struct dsm_reservation *unit)
+static uint64_t check_at(const struct dsm_reservation *pr)
 {
-	const uint64_t interval = unit->config->check_interval_ms;
+	const uint64_t interval = pr->config->check_interval_ms;
 
-	return unit->read_ms + (unit->unsupported ? interval * UNSUPPORTED_CHECKS : interval);
+	return pr->read_ms + (pr->unsupported ? interval * UNSUPPORTED_CHECKS : interval);
 }
 
-static void on_tick(struct dsm_reservation *unit)
+static void on_tick(struct dsm_reservation *pr)
 {
-	reservation_order_tick(unit);
-	if (unit->facts.keys_fresh && unit->now_ms >= check_at(unit)) {
-		unit->swept = false;
-		reservation_doubt(unit);
+	reservation_request_tick(pr);
+	if (pr->facts.keys_fresh && pr->now_ms >= check_at(pr)) {
+		pr->swept = false;
+		reservation_invalidate(pr);
 	}
 }
 
@@ -152,154 +152,154 @@ static void on_tick(struct dsm_reservation *unit)
  * may have just lost its keys. A node that was fenced or has left would then write concurrently
  * with the nodes that rejoin.
  */
-static bool is_open(const struct dsm_reservation *unit)
+static bool allows_unregistered_io(const struct dsm_reservation *pr)
 {
-	return !unit->config->reserve && unit->facts.reservation_known &&
-	       unit->facts.reservation.type == SCSI_PR_TYPE_NONE;
+	return !pr->config->reserve && pr->facts.reservation_known &&
+	       pr->facts.reservation.type == SCSI_PR_TYPE_NONE;
 }
 
-static bool may_carry(const struct dsm_reservation *unit, const struct dsm_reservation_nexus *nexus)
+static bool may_handle_io(const struct dsm_reservation *pr, const struct dsm_reservation_nexus *nexus)
 {
 	if (nexus->path.nexus == 0)
 		return false;
-	if (unit->state == DSM_RESERVATION_STATE_UNSUPPORTED)
+	if (pr->state == DSM_RESERVATION_STATE_UNSUPPORTED)
 		return true;
-	if (unit->state == DSM_RESERVATION_STATE_LEFT)
-		return is_open(unit);
-	if (unit->record.intent != DSM_RESERVATION_IN || unit->alarm)
+	if (pr->state == DSM_RESERVATION_STATE_LEFT)
+		return allows_unregistered_io(pr);
+	if (pr->record.intent != DSM_RESERVATION_IN || pr->alarm)
 		return false;
-	if (unit->moving && unit->mover != nexus->path.id)
+	if (pr->moving && pr->mover != nexus->path.id)
 		return false;
 	return nexus->confirmed;
 }
 
-bool dsm_reservation_admits(const struct dsm_reservation *unit, uint32_t path_id, uint32_t nexus)
+bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_id, uint32_t nexus)
 {
-	for (size_t i = 0; i < unit->nexus_count; i++)
-		if (unit->nexuses[i].path.id == path_id)
-			return unit->nexuses[i].path.nexus == nexus && unit->nexuses[i].admitted;
+	for (size_t i = 0; i < pr->nexus_count; i++)
+		if (pr->nexuses[i].path.id == path_id)
+			return pr->nexuses[i].path.nexus == nexus && pr->nexuses[i].admitted;
 	return false;
 }
 
-bool dsm_reservation_blocked(const struct dsm_reservation *unit)
+bool dsm_reservation_blocked(const struct dsm_reservation *pr)
 {
-	return unit->state == DSM_RESERVATION_STATE_FENCED ||
-	       (unit->state == DSM_RESERVATION_STATE_LEFT && !is_open(unit));
+	return pr->state == DSM_RESERVATION_STATE_FENCED ||
+	       (pr->state == DSM_RESERVATION_STATE_LEFT && !allows_unregistered_io(pr));
 }
 
 /* Update the I/O permissions. The caller rereads them only after DSM_RESERVATION_DO_GATE. */
-static void watch_gate(struct dsm_reservation *unit)
+static void update_io_permission(struct dsm_reservation *pr)
 {
-	const bool blocked = dsm_reservation_blocked(unit);
-	bool changed = unit->blocked != blocked;
+	const bool blocked = dsm_reservation_blocked(pr);
+	bool changed = pr->blocked != blocked;
 
-	unit->blocked = blocked;
-	for (size_t i = 0; i < unit->nexus_count; i++) {
-		struct dsm_reservation_nexus *nexus = &unit->nexuses[i];
-		const bool admitted = may_carry(unit, nexus);
+	pr->blocked = blocked;
+	for (size_t i = 0; i < pr->nexus_count; i++) {
+		struct dsm_reservation_nexus *nexus = &pr->nexuses[i];
+		const bool admitted = may_handle_io(pr, nexus);
 
 		changed |= nexus->admitted != admitted;
 		nexus->admitted = admitted;
 	}
 	if (changed)
-		unit->todo |= DSM_RESERVATION_DO_GATE;
+		pr->todo |= DSM_RESERVATION_DO_GATE;
 }
 
 /* ---- events ---- */
 
-uint32_t dsm_reservation_handle(struct dsm_reservation *unit,
+uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 				const struct dsm_reservation_event *event)
 {
-	unit->now_ms = event->now_ms;
-	unit->todo = 0;
+	pr->now_ms = event->now_ms;
+	pr->todo = 0;
 	switch (event->kind) {
 	case DSM_RESERVATION_PATH_UP:
-		on_path_up(unit, &event->path);
+		on_path_up(pr, &event->path);
 		break;
 	case DSM_RESERVATION_PATH_DOWN:
-		on_path_down(unit, event->path.id);
+		on_path_down(pr, event->path.id);
 		break;
 	case DSM_RESERVATION_PATH_GONE:
-		on_path_gone(unit, event->path.id);
+		on_path_gone(pr, event->path.id);
 		break;
-	case DSM_RESERVATION_ANSWER:
-		if (unit->step != STEP_NONE)
-			reservation_on_answer(unit, event);
+	case DSM_RESERVATION_RESPONSE:
+		if (pr->step != STEP_NONE)
+			reservation_on_response(pr, event);
 		break;
 	case DSM_RESERVATION_STORED:
-		on_stored(unit, event->error);
+		on_stored(pr, event->error);
 		break;
 	case DSM_RESERVATION_SUSPECT:
-		on_suspect(unit, event);
+		on_suspect(pr, event);
 		break;
-	case DSM_RESERVATION_ORDER:
-		if (!unit->errand.running)
-			reservation_begin(unit, event->order);
+	case DSM_RESERVATION_REQUEST:
+		if (!pr->cur_request.running)
+			reservation_begin(pr, event->order);
 		break;
-	case DSM_RESERVATION_GO:
-		reservation_order_go(unit, event->error);
+	case DSM_RESERVATION_PROCEED:
+		reservation_request_proceed(pr, event->error);
 		break;
 	case DSM_RESERVATION_CONFIG:
-		reservation_doubt(unit);
+		reservation_invalidate(pr);
 		break;
 	case DSM_RESERVATION_TICK:
-		on_tick(unit);
+		on_tick(pr);
 		break;
 	}
-	reservation_next(unit);
-	watch_gate(unit);
-	return unit->todo;
+	reservation_next(pr);
+	update_io_permission(pr);
+	return pr->todo;
 }
 
 /* ---- status queries ---- */
 
-void dsm_reservation_view(const struct dsm_reservation *unit, struct dsm_reservation_view *out)
+void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out)
 {
 	*out = (struct dsm_reservation_view){
-		.state = unit->state,
-		.reason = unit->reason,
-		.record = &unit->record,
-		.keys_known = unit->facts.keys_known,
-		.generation = unit->facts.generation,
-		.registrations = unit->facts.total,
-		.own_registrations = unit->facts.own,
-		.reservation_known = unit->facts.reservation_known,
-		.reservation = unit->facts.reservation,
-		.nexuses = unit->nexuses,
-		.nexus_count = unit->nexus_count,
-		.heard_ms = unit->heard_ms,
-		.checks = unit->checks,
-		.checking = unit->suspect,
+		.state = pr->state,
+		.reason = pr->reason,
+		.record = &pr->record,
+		.keys_known = pr->facts.keys_known,
+		.generation = pr->facts.generation,
+		.registrations = pr->facts.total,
+		.own_registrations = pr->facts.own,
+		.reservation_known = pr->facts.reservation_known,
+		.reservation = pr->facts.reservation,
+		.nexuses = pr->nexuses,
+		.nexus_count = pr->nexus_count,
+		.heard_ms = pr->heard_ms,
+		.checks = pr->checks,
+		.checking = pr->suspect,
 	};
 }
 
-const struct dsm_reservation_command *dsm_reservation_command(const struct dsm_reservation *unit)
+const struct dsm_reservation_command *dsm_reservation_command(const struct dsm_reservation *pr)
 {
-	return &unit->command;
+	return &pr->command;
 }
 
-bool dsm_reservation_wake(const struct dsm_reservation *unit, uint64_t *wake_ms)
+bool dsm_reservation_wake(const struct dsm_reservation *pr, uint64_t *wake_ms)
 {
 	uint64_t at_ms = UINT64_MAX;
 	bool attached = false;
 
-	if (unit->errand.running)
-		at_ms = unit->now_ms + WAIT_TICK_MS;
-	if (unit->step == STEP_NONE && !unit->storing) {
-		for (size_t i = 0; i < unit->nexus_count; i++) {
-			if (unit->nexuses[i].path.nexus == 0)
+	if (pr->cur_request.running)
+		at_ms = pr->now_ms + WAIT_TICK_MS;
+	if (pr->step == STEP_NONE && !pr->storing) {
+		for (size_t i = 0; i < pr->nexus_count; i++) {
+			if (pr->nexuses[i].path.nexus == 0)
 				continue;
 			attached = true;
-			if (unit->nexuses[i].rest_until_ms > unit->now_ms)
-				at_ms = MIN_OF(at_ms, unit->nexuses[i].rest_until_ms);
+			if (pr->nexuses[i].backoff_until_ms > pr->now_ms)
+				at_ms = MIN_OF(at_ms, pr->nexuses[i].backoff_until_ms);
 		}
-		if (unit->facts.keys_fresh)
-			at_ms = MIN_OF(at_ms, check_at(unit));
+		if (pr->facts.keys_fresh)
+			at_ms = MIN_OF(at_ms, check_at(pr));
 		/* a refused request leaves stale state that nothing else would reread */
 		else if (attached)
-			at_ms = MIN_OF(at_ms, unit->now_ms + WAIT_TICK_MS);
-		if (unit->pause_until_ms > unit->now_ms)
-			at_ms = unit->pause_until_ms;
+			at_ms = MIN_OF(at_ms, pr->now_ms + WAIT_TICK_MS);
+		if (pr->pause_until_ms > pr->now_ms)
+			at_ms = pr->pause_until_ms;
 	}
 	if (at_ms == UINT64_MAX)
 		return false;
@@ -307,37 +307,37 @@ bool dsm_reservation_wake(const struct dsm_reservation *unit, uint64_t *wake_ms)
 	return true;
 }
 
-bool dsm_reservation_ordered(const struct dsm_reservation *unit)
+bool dsm_reservation_has_request(const struct dsm_reservation *pr)
 {
-	return unit->errand.running;
+	return pr->cur_request.running;
 }
 
-enum dsm_reservation_turn dsm_reservation_turn(const struct dsm_reservation *unit)
+enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_reservation *pr)
 {
-	const struct reservation_errand *errand = &unit->errand;
+	const struct reservation_request_state *request = &pr->cur_request;
 
-	if (!errand->running)
-		return DSM_RESERVATION_TURN_OVER;
-	if (errand->order.in_turn)
-		return errand->ready ? DSM_RESERVATION_TURN_WAITS : DSM_RESERVATION_TURN_LOOKS;
-	return errand->absent && unit->facts.victim == 0 ? DSM_RESERVATION_TURN_OVER
-							 : DSM_RESERVATION_TURN_TAKES;
+	if (!request->running)
+		return DSM_FENCE_PHASE_DONE;
+	if (request->order.await_proceed)
+		return request->ready ? DSM_FENCE_PHASE_WAITING : DSM_FENCE_PHASE_READING;
+	return request->absent && pr->facts.victim == 0 ? DSM_FENCE_PHASE_DONE
+							 : DSM_FENCE_PHASE_PREEMPTING;
 }
 
-int dsm_reservation_result(const struct dsm_reservation *unit, const char **text)
+int dsm_reservation_result(const struct dsm_reservation *pr, const char **text)
 {
-	*text = unit->errand.text;
-	return unit->errand.result;
+	*text = pr->cur_request.text;
+	return pr->cur_request.result;
 }
 
-enum dsm_reservation_ending dsm_reservation_ending(const struct dsm_reservation *unit)
+enum dsm_reservation_abort_method dsm_reservation_abort_method(const struct dsm_reservation *pr)
 {
-	return unit->errand.ended ? unit->errand.ending : DSM_RESERVATION_ENDING_NONE;
+	return pr->cur_request.ended ? pr->cur_request.ending : DSM_ABORT_METHOD_NONE;
 }
 
-bool dsm_reservation_won(const struct dsm_reservation *unit)
+bool dsm_reservation_won(const struct dsm_reservation *pr)
 {
-	return !unit->errand.running && unit->errand.result == 0 && unit->errand.met;
+	return !pr->cur_request.running && pr->cur_request.result == 0 && pr->cur_request.met;
 }
 
 const char *dsm_reservation_state_name(enum dsm_reservation_state state)
@@ -350,7 +350,7 @@ const char *dsm_reservation_state_name(enum dsm_reservation_state state)
 		[DSM_RESERVATION_STATE_LEAVING] = "leaving",
 		[DSM_RESERVATION_STATE_FENCED] = "fenced",
 		[DSM_RESERVATION_STATE_FOREIGN] = "foreign",
-		[DSM_RESERVATION_STATE_TWIN] = "twin",
+		[DSM_RESERVATION_STATE_DUPLICATE_ID] = "twin",
 		[DSM_RESERVATION_STATE_LOST] = "lost",
 		[DSM_RESERVATION_STATE_BLOCKED] = "blocked",
 		[DSM_RESERVATION_STATE_UNSUPPORTED] = "unsupported",

@@ -25,7 +25,7 @@
 #define STATE DSM_COMMAND_STATE
 
 /* Match criteria of a rule. */
-#define ENDED(transport_, commands_) .transport = (transport_), .commands = (commands_)
+#define TRANSPORT(transport_, commands_) .transport = (transport_), .commands = (commands_)
 #define STATUS(status_, commands_) \
 	.transport = DSM_TRANSPORT_DELIVERED, .status = (status_), .commands = (commands_)
 #define SENSE(key_, asc0, asc1, ascq0, ascq1, commands_)                                        \
@@ -62,33 +62,33 @@
 #define BUSY .action = DSM_ACTION_BUSY, .window_ms = BUSY_WINDOW, .delay_ms = 100, \
 	     .then = DSM_ACTION_CALLER, .error = EIO
 
-#define NOTE DSM_EVENT_ATTENTION
-#define WORN DSM_EVENT_PATH_ERROR
+#define LOGGED DSM_EVENT_ATTENTION
+#define PATH_ERROR DSM_EVENT_PATH_ERROR
 
 static const struct dsm_rule rules[] = {
 	/* Transport errors. */
-	{ "no connection", ENDED(DSM_TRANSPORT_NO_CONNECTION, ANY), FAIL_PATH(0, EIO) },
-	{ "login refused", ENDED(DSM_TRANSPORT_LOGIN_REFUSED, ANY), FAIL_PATH(0, EACCES) },
-	{ "target moved", ENDED(DSM_TRANSPORT_TARGET_MOVED, ANY), FAIL_PATH(0, EIO) },
-	{ "connection lost, outcome unknown", ENDED(DSM_TRANSPORT_LOST, STATE), READ_BACK(EIO) },
-	{ "connection lost", ENDED(DSM_TRANSPORT_LOST, ANY), FAIL_PATH(0, EIO) },
-	{ "target ended the session, outcome unknown", ENDED(DSM_TRANSPORT_LOGOUT, STATE),
+	{ "no connection", TRANSPORT(DSM_TRANSPORT_NO_CONNECTION, ANY), FAIL_PATH(0, EIO) },
+	{ "login refused", TRANSPORT(DSM_TRANSPORT_LOGIN_REFUSED, ANY), FAIL_PATH(0, EACCES) },
+	{ "target moved", TRANSPORT(DSM_TRANSPORT_TARGET_MOVED, ANY), FAIL_PATH(0, EIO) },
+	{ "connection lost, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOST, STATE), READ_BACK(EIO) },
+	{ "connection lost", TRANSPORT(DSM_TRANSPORT_LOST, ANY), FAIL_PATH(0, EIO) },
+	{ "target ended the session, outcome unknown", TRANSPORT(DSM_TRANSPORT_LOGOUT, STATE),
 	  READ_BACK(EIO) },
-	{ "target ended the session", ENDED(DSM_TRANSPORT_LOGOUT, ANY), FAIL_PATH(0, EIO) },
-	{ "no answer in time, outcome unknown", ENDED(DSM_TRANSPORT_TIMEOUT, STATE),
+	{ "target ended the session", TRANSPORT(DSM_TRANSPORT_LOGOUT, ANY), FAIL_PATH(0, EIO) },
+	{ "no answer in time, outcome unknown", TRANSPORT(DSM_TRANSPORT_TIMEOUT, STATE),
 	  READ_BACK(ETIMEDOUT) },
-	{ "no answer in time", ENDED(DSM_TRANSPORT_TIMEOUT, ANY), FAIL_PATH(0, ETIMEDOUT) },
-	{ "rejected, outcome unknown", ENDED(DSM_TRANSPORT_REJECTED, STATE), READ_BACK(EIO) },
-	{ "rejected by the target", ENDED(DSM_TRANSPORT_REJECTED, ANY),
+	{ "no answer in time", TRANSPORT(DSM_TRANSPORT_TIMEOUT, ANY), FAIL_PATH(0, ETIMEDOUT) },
+	{ "rejected, outcome unknown", TRANSPORT(DSM_TRANSPORT_REJECTED, STATE), READ_BACK(EIO) },
+	{ "rejected by the target", TRANSPORT(DSM_TRANSPORT_REJECTED, ANY),
 	  FAIL_PATH(POISON_RETRIES, EIO) },
-	{ "path declared marginal", ENDED(DSM_TRANSPORT_MARGINAL, ANY), OTHER(0, EIO) },
-	{ "failed by the kernel, outcome unknown", ENDED(DSM_TRANSPORT_PATH_FAILED, STATE),
+	{ "path declared marginal", TRANSPORT(DSM_TRANSPORT_MARGINAL, ANY), OTHER(0, EIO) },
+	{ "failed by the kernel, outcome unknown", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, STATE),
 	  READ_BACK(EIO) },
-	{ "failed by the kernel", ENDED(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(0, EIO) },
-	{ "data damaged, outcome unknown", ENDED(DSM_TRANSPORT_CORRUPT, STATE), READ_BACK(EIO) },
-	{ "data damaged on the way", ENDED(DSM_TRANSPORT_CORRUPT, ANY),
-	  SAME(1, 0, RETRY_OTHER, EIO), .events = WORN },
-	{ "out of memory here", ENDED(DSM_TRANSPORT_NO_MEMORY, ANY), BUSY },
+	{ "failed by the kernel", TRANSPORT(DSM_TRANSPORT_PATH_FAILED, ANY), FAIL_PATH(0, EIO) },
+	{ "data damaged, outcome unknown", TRANSPORT(DSM_TRANSPORT_CORRUPT, STATE), READ_BACK(EIO) },
+	{ "data damaged on the way", TRANSPORT(DSM_TRANSPORT_CORRUPT, ANY),
+	  SAME(1, 0, RETRY_OTHER, EIO), .events = PATH_ERROR },
+	{ "out of memory here", TRANSPORT(DSM_TRANSPORT_NO_MEMORY, ANY), BUSY },
 
 	/* Status. */
 	{ "good", STATUS(SCSI_GOOD, ANY), OK },
@@ -171,10 +171,10 @@ static const struct dsm_rule rules[] = {
 	{ "failure predicted", ASC(0x4, 0x5d), CALLER(EREMOTEIO), .events = DSM_EVENT_HEALTH },
 	{ "hardware error, outcome unknown", SENSE(0x4, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
-	{ "timeout on the unit", CODE(0x4, 0x3e, 0x02), OTHER(3, EREMOTEIO), .events = WORN },
-	{ "data transfer error", ASC(0x4, 0x4b), OTHER(3, EREMOTEIO), .events = WORN },
-	{ "internal target failure", ASC(0x4, 0x44), OTHER(1, EREMOTEIO), .events = WORN },
-	{ "hardware error", KEY(0x4), OTHER(1, EREMOTEIO), .events = WORN },
+	{ "timeout on the unit", CODE(0x4, 0x3e, 0x02), OTHER(3, EREMOTEIO), .events = PATH_ERROR },
+	{ "data transfer error", ASC(0x4, 0x4b), OTHER(3, EREMOTEIO), .events = PATH_ERROR },
+	{ "internal target failure", ASC(0x4, 0x44), OTHER(1, EREMOTEIO), .events = PATH_ERROR },
+	{ "hardware error", KEY(0x4), OTHER(1, EREMOTEIO), .events = PATH_ERROR },
 
 	/* 5 illegal request: the LUN received the command and rejected it. */
 	{ "protection information", ASC(0x5, 0x10), CALLER(EILSEQ) },
@@ -196,49 +196,49 @@ static const struct dsm_rule rules[] = {
 	{ "attention: asymmetric access state transition", CODE(0x6, 0x04, 0x0a), REFRESH,
 	  .events = DSM_EVENT_PG_REFRESH },
 	{ "attention: medium may have changed", ASC(0x6, 0x28), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_IDENT_FIRST | DSM_EVENT_CAPACITY },
+	  .events = LOGGED | DSM_EVENT_IDENT_FIRST | DSM_EVENT_CAPACITY },
 	{ "attention: power on", CODE(0x6, 0x29, 0x01), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK |
+	  .events = LOGGED | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK |
 		    DSM_EVENT_IDENT },
 	{ "attention: nexus loss", CODE(0x6, 0x29, 0x07), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_NEXUS_LOSS | DSM_EVENT_RESV_CHECK },
+	  .events = LOGGED | DSM_EVENT_NEXUS_LOSS | DSM_EVENT_RESV_CHECK },
 	{ "attention: power on or reset", ASC(0x6, 0x29), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK },
+	  .events = LOGGED | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK },
 	{ "attention: mode parameters changed", CODES(0x6, 0x2a, 0x00, 0x01), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_IDENT },
+	  .events = LOGGED | DSM_EVENT_IDENT },
 	{ "attention: log parameters changed", CODE(0x6, 0x2a, 0x02), UNIT_ATTENTION,
-	  .events = NOTE },
+	  .events = LOGGED },
 	{ "attention: reservations preempted", CODE(0x6, 0x2a, 0x03),
 	  .action = DSM_ACTION_PREEMPT_UA, .retries = UA_RETRIES, .then = DSM_ACTION_RETRY_OTHER,
-	  .error = EIO, .events = NOTE | DSM_EVENT_RESV_CHECK },
+	  .error = EIO, .events = LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "attention: reservations released", CODE(0x6, 0x2a, 0x04), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_RESV_CHECK },
+	  .events = LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "attention: registrations preempted", CODE(0x6, 0x2a, 0x05),
 	  .action = DSM_ACTION_PREEMPT_UA, .retries = UA_RETRIES, .then = DSM_ACTION_RETRY_OTHER,
-	  .error = EIO, .events = NOTE | DSM_EVENT_RESV_CHECK },
+	  .error = EIO, .events = LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "attention: asymmetric access state changed", CODE(0x6, 0x2a, 0x06), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_PG_REFRESH },
+	  .events = LOGGED | DSM_EVENT_PG_REFRESH },
 	{ "attention: implicit transition failed", CODE(0x6, 0x2a, 0x07), OTHER(0, EIO),
-	  .events = NOTE | DSM_EVENT_PG_REFRESH },
+	  .events = LOGGED | DSM_EVENT_PG_REFRESH },
 	{ "attention: capacity changed", CODE(0x6, 0x2a, 0x09), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_CAPACITY },
+	  .events = LOGGED | DSM_EVENT_CAPACITY },
 	/* PREEMPT AND ABORT causes this on the preempted node. */
 	{ "attention: commands cleared", ASC(0x6, 0x2f), SAME(1, 0, RETRY_OTHER, EIO),
-	  .events = NOTE | DSM_EVENT_RESV_CHECK },
+	  .events = LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "attention: thin provisioning threshold", CODE(0x6, 0x38, 0x07), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_SPACE },
+	  .events = LOGGED | DSM_EVENT_SPACE },
 	{ "attention: operating conditions changed", CODE(0x6, 0x3f, 0x00), UNIT_ATTENTION,
-	  .events = NOTE },
+	  .events = LOGGED },
 	{ "attention: microcode changed", CODE(0x6, 0x3f, 0x01), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_IDENT },
+	  .events = LOGGED | DSM_EVENT_IDENT },
 	{ "attention: INQUIRY data changed", CODE(0x6, 0x3f, 0x03), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_IDENT_FIRST },
+	  .events = LOGGED | DSM_EVENT_IDENT_FIRST },
 	{ "attention: device identifier changed", CODE(0x6, 0x3f, 0x05), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_IDENT_FIRST },
+	  .events = LOGGED | DSM_EVENT_IDENT_FIRST },
 	/* Existing LUNs report this, often about another LUN: see DSM_EVENTS_REVALIDATE. */
 	{ "attention: reported LUNs changed", CODE(0x6, 0x3f, 0x0e), UNIT_ATTENTION,
-	  .events = NOTE | DSM_EVENT_LUNS },
-	{ "attention", KEY(0x6), UNIT_ATTENTION, .events = NOTE },
+	  .events = LOGGED | DSM_EVENT_LUNS },
+	{ "attention", KEY(0x6), UNIT_ATTENTION, .events = LOGGED },
 
 	/* 7 and above. */
 	{ "protection information", ASC(0x7, 0x10), CALLER(EILSEQ) },
@@ -249,13 +249,13 @@ static const struct dsm_rule rules[] = {
 	{ "blank check", KEY(0x8), CALLER(EREMOTEIO) },
 	{ "vendor specific, outcome unknown", SENSE(0x9, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EREMOTEIO) },
-	{ "vendor specific", KEY(0x9), OTHER(1, EREMOTEIO), .events = WORN },
+	{ "vendor specific", KEY(0x9), OTHER(1, EREMOTEIO), .events = PATH_ERROR },
 	{ "copy aborted", KEY(0xa), CALLER(EREMOTEIO) },
 	{ "protection information", ASC(0xb, 0x10), CALLER(EILSEQ) },
 	{ "aborted command, outcome unknown", SENSE(0xb, 0x00, 0xff, 0x00, 0xff, STATE),
 	  READ_BACK(EIO) },
 	{ "I/O process terminated", CODE(0xb, 0x00, 0x06), SAME(5, 0, RETRY_OTHER, EIO) },
-	{ "aborted command", KEY(0xb), SAME(1, 0, RETRY_OTHER, EIO), .events = WORN },
+	{ "aborted command", KEY(0xb), SAME(1, 0, RETRY_OTHER, EIO), .events = PATH_ERROR },
 	{ "reserved sense key", KEY(0xc), CALLER(EREMOTEIO) },
 	{ "volume overflow", KEY(0xd), CALLER(EREMOTEIO) },
 	{ "miscompare", KEY(0xe), CALLER(EREMOTEIO) },
@@ -267,7 +267,7 @@ static const struct dsm_rule unknown = { "unknown status", .commands = ANY,
 
 _Static_assert(ARRAY_SIZE(rules) < 255, "dsm_attempts.rule is 8 bits wide");
 
-static bool sense_fits(const struct dsm_rule *rule, const struct scsi_sense *sense)
+static bool sense_matches(const struct dsm_rule *rule, const struct scsi_sense *sense)
 {
 	switch ((enum dsm_rule_sense)rule->sense) {
 	case DSM_RULE_ANY_SENSE:
@@ -285,19 +285,19 @@ static bool sense_fits(const struct dsm_rule *rule, const struct scsi_sense *sen
 	       sense->ascq <= rule->ascq_last;
 }
 
-static bool fits(const struct dsm_rule *rule, const struct dsm_outcome *outcome)
+static bool rule_matches(const struct dsm_rule *rule, const struct dsm_outcome *outcome)
 {
 	if (!(rule->commands & outcome->command) || rule->transport != outcome->transport)
 		return false;
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED)
 		return true;
-	return rule->status == outcome->status && sense_fits(rule, &outcome->sense);
+	return rule->status == outcome->status && sense_matches(rule, &outcome->sense);
 }
 
 const struct dsm_rule *dsm_classify(const struct dsm_outcome *outcome)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
-		if (fits(&rules[i], outcome))
+		if (rule_matches(&rules[i], outcome))
 			return &rules[i];
 	}
 	return &unknown;

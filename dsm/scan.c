@@ -9,7 +9,7 @@
 
 #define SCAN_COMMANDS_MAX 16 /* pathd's limit */
 
-_Static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_FEW) <= DSM_PROBE_DATA_MAX,
+_Static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_INITIAL) <= DSM_PROBE_DATA_MAX,
 	       "the first REPORT LUNS fits the buffer of a probe");
 
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
@@ -39,10 +39,10 @@ struct numbers {
 	uint64_t bits[(SCSI_LUN_NUMBER_MAX + 1) / 64];
 };
 
-static bool is_new(struct numbers *met, uint32_t number)
+static bool is_new(struct numbers *seen, uint32_t number)
 {
 	const uint64_t bit = 1ULL << (number % 64);
-	uint64_t *bits = &met->bits[number / 64];
+	uint64_t *bits = &seen->bits[number / 64];
 	const bool found = *bits & bit;
 
 	*bits |= bit;
@@ -58,9 +58,9 @@ static bool is_well_known(uint64_t lun)
 }
 
 /* A number that is reported twice, possibly in two encodings, is one LUN. Use the first. */
-static void choose(struct dsm_scan *scan, int count)
+static void filter_luns(struct dsm_scan *scan, int count)
 {
-	struct numbers met = { 0 };
+	struct numbers seen = { 0 };
 	uint32_t number;
 
 	for (int i = 0; i < count; i++) {
@@ -68,7 +68,7 @@ static void choose(struct dsm_scan *scan, int count)
 
 		if (scsi_lun_number(lun, &number) < 0)
 			scan->unknown += !is_well_known(lun);
-		else if (number > SCSI_LUN_NUMBER_MAX || is_new(&met, number))
+		else if (number > SCSI_LUN_NUMBER_MAX || is_new(&seen, number))
 			scan->luns[scan->count++] = lun;
 	}
 }
@@ -81,7 +81,7 @@ static int accept(struct dsm_scan *scan, const uint8_t *data, size_t length, str
 
 	if (count < 0)
 		return fault_set(fault, -EPROTO, "REPORT LUNS: %zu bytes are no answer", length);
-	choose(scan, count);
+	filter_luns(scan, count);
 	return DSM_PROBE_DONE;
 }
 
@@ -97,35 +97,35 @@ static int on_result(struct dsm_scan *scan, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
 	const uint64_t deadline_ms = scan->series.begun_ms + scan->config.ready_timeout_ms;
-	const struct probe_judgement judgement =
-		probe_judge(event, deadline_ms, &scan->attempts, &scan->events);
+	const struct probe_command_result result =
+		probe_classify(event, deadline_ms, &scan->attempts, &scan->events);
 
-	switch (judgement.answer) {
-	case PROBE_ANSWER_GOOD:
+	switch (result.answer) {
+	case PROBE_STATUS_GOOD:
 		return accept(scan, event->data, event->data_length, fault);
-	case PROBE_ANSWER_AGAIN:
-		return judgement.at_ms <= event->now_ms
+	case PROBE_STATUS_RETRY:
+		return result.at_ms <= event->now_ms
 			       ? send_command(scan, fault)
-			       : series_sleep(&scan->series, judgement.at_ms);
-	case PROBE_ANSWER_REFUSED:
+			       : series_sleep(&scan->series, result.at_ms);
+	case PROBE_STATUS_REFUSED:
 		return assume_lun_0(scan);
-	case PROBE_ANSWER_CONFLICT:
-	case PROBE_ANSWER_GHOST:
-	case PROBE_ANSWER_STOPPED:
-	case PROBE_ANSWER_BROKEN:
+	case PROBE_STATUS_CONFLICT:
+	case PROBE_STATUS_INACTIVE:
+	case PROBE_STATUS_STOPPED:
+	case PROBE_STATUS_FATAL:
 		break;
 	}
-	return probe_fault(&judgement, &event->outcome, "REPORT LUNS", fault);
+	return probe_fault(&result, &event->outcome, "REPORT LUNS", fault);
 }
 
 int dsm_scan_handle(struct dsm_scan *scan, const struct dsm_probe_event *event,
 		    struct fault *fault)
 {
-	int action = series_take(&scan->series, event);
+	int action = series_on_event(&scan->series, event);
 
 	if (action == DSM_PROBE_SEND)
 		action = send_command(scan, fault);
 	else if (action == DSM_PROBE_DONE)
 		action = on_result(scan, event, fault);
-	return series_end(&scan->series, action);
+	return series_on_action(&scan->series, action);
 }

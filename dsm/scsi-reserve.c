@@ -88,15 +88,15 @@ void scsi_pr_parameters_encode(uint8_t out[SCSI_PR_OUT_BYTES],
 
 int scsi_pr_keys_decode(const uint8_t *data, size_t length, struct scsi_pr_keys *out)
 {
-	uint32_t came;
+	uint32_t received;
 
 	if (length < HEADER_BYTES)
 		return -EPROTO;
 	/* ADDITIONAL LENGTH covers all keys, including those that did not fit. */
 	out->generation = get_be32(data);
 	out->total = get_be32(data + 4) / 8;
-	came = (uint32_t)MIN_OF((length - HEADER_BYTES) / 8, (size_t)UINT32_MAX);
-	out->count = MIN_OF(out->total, came);
+	received = (uint32_t)MIN_OF((length - HEADER_BYTES) / 8, (size_t)UINT32_MAX);
+	out->count = MIN_OF(out->total, received);
 	return 0;
 }
 

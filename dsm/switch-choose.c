@@ -31,7 +31,7 @@ const struct dsm_switch_path *switch_member(const struct dsm_switch_view *view, 
 	return NULL;
 }
 
-bool switch_reaches(const struct dsm_switch_view *view, uint16_t group_id)
+bool switch_group_is_ready(const struct dsm_switch_view *view, uint16_t group_id)
 {
 	for (size_t i = 0; i < view->count; i++)
 		if (view->paths[i].group_id == group_id && is_ready(&view->paths[i]))
@@ -39,7 +39,7 @@ bool switch_reaches(const struct dsm_switch_view *view, uint16_t group_id)
 	return false;
 }
 
-bool switch_has_reach(const struct dsm_switch_view *view, enum dsm_switch_reach reach)
+bool switch_has_readiness(const struct dsm_switch_view *view, enum dsm_switch_readiness reach)
 {
 	for (size_t i = 0; i < view->count; i++)
 		if (view->paths[i].reach == reach)
@@ -55,10 +55,10 @@ bool switch_has_ready(const struct dsm_switch_view *view, enum dsm_alua_state st
 	return false;
 }
 
-bool switch_expects(const struct dsm_switch_view *view)
+bool switch_has_pending_active(const struct dsm_switch_view *view)
 {
 	for (size_t i = 0; i < view->count; i++)
-		if (view->paths[i].reach == DSM_SWITCH_COMING &&
+		if (view->paths[i].reach == DSM_SWITCH_PENDING &&
 		    dsm_alua_state_active(view->paths[i].state))
 			return true;
 	return false;
@@ -71,29 +71,29 @@ static unsigned int rank(const struct dsm_switch_path *path)
 }
 
 /* Only standby groups qualify. An unavailable group is in maintenance or cannot access the data. */
-static bool stands_by(const struct dsm_switch_path *path)
+static bool is_ready_standby(const struct dsm_switch_path *path)
 {
 	return is_ready(path) && path->state == DSM_ALUA_STANDBY;
 }
 
-const struct dsm_switch_path *switch_stand_in(const struct dsm_switch_view *view,
+const struct dsm_switch_path *switch_pick_standby(const struct dsm_switch_view *view,
 					      unsigned int failures)
 {
 	unsigned int count = 0;
 	unsigned int skip;
 
 	for (size_t i = 0; i < view->count; i++)
-		count += stands_by(&view->paths[i]);
+		count += is_ready_standby(&view->paths[i]);
 	skip = count > 0 ? failures % count : 0;
 	for (unsigned int wanted = 0; wanted < RANKS; wanted++)
 		for (size_t i = 0; i < view->count; i++)
-			if (stands_by(&view->paths[i]) && rank(&view->paths[i]) == wanted &&
+			if (is_ready_standby(&view->paths[i]) && rank(&view->paths[i]) == wanted &&
 			    skip-- == 0)
 				return &view->paths[i];
 	return NULL;
 }
 
-const struct dsm_switch_path *switch_way_to(const struct dsm_switch_view *view, uint16_t group_id)
+const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view *view, uint16_t group_id)
 {
 	const struct dsm_switch_path *found = NULL;
 
@@ -107,7 +107,7 @@ const struct dsm_switch_path *switch_way_to(const struct dsm_switch_view *view, 
 }
 
 /* Higher is better; 0 if the path's group is not preferred. */
-static unsigned int homeliness(const struct dsm_switch_path *path)
+static unsigned int preference_score(const struct dsm_switch_path *path)
 {
 	if (!path->wanted && !path->preferred)
 		return 0;
@@ -115,12 +115,12 @@ static unsigned int homeliness(const struct dsm_switch_path *path)
 	       (is_ready(path) ? 2U : 0U) + (path->marginal ? 0U : 1U);
 }
 
-const struct dsm_switch_path *dsm_switch_home(const struct dsm_switch_path *paths, size_t count)
+const struct dsm_switch_path *dsm_switch_preferred(const struct dsm_switch_path *paths, size_t count)
 {
 	const struct dsm_switch_path *found = NULL;
 
 	for (size_t i = 0; i < count; i++)
-		if (homeliness(&paths[i]) > (found ? homeliness(found) : 0))
+		if (preference_score(&paths[i]) > (found ? preference_score(found) : 0))
 			found = &paths[i];
 	return found;
 }

@@ -9,14 +9,14 @@ const struct dsm_switch_path *switch_active(const struct dsm_switch_view *view);
 /** Return any path of the group, from which to read the group's state. */
 const struct dsm_switch_path *switch_member(const struct dsm_switch_view *view, uint16_t group_id);
 /** Whether the group has a ready path. */
-bool switch_reaches(const struct dsm_switch_view *view, uint16_t group_id);
+bool switch_group_is_ready(const struct dsm_switch_view *view, uint16_t group_id);
 /** Whether some path has the readiness @reach; whether some ready path is in ALUA @state. */
-bool switch_has_reach(const struct dsm_switch_view *view, enum dsm_switch_reach reach);
+bool switch_has_readiness(const struct dsm_switch_view *view, enum dsm_switch_readiness reach);
 bool switch_has_ready(const struct dsm_switch_view *view, enum dsm_alua_state state);
 /** Whether a pending path is in a group that was last reported as active. */
-bool switch_expects(const struct dsm_switch_view *view);
+bool switch_has_pending_active(const struct dsm_switch_view *view);
 /** Return the best ready standby path. Each of the @failures rotates to the next best. */
-const struct dsm_switch_path *switch_stand_in(const struct dsm_switch_view *view,
+const struct dsm_switch_path *switch_pick_standby(const struct dsm_switch_view *view,
 					      unsigned int failures);
 /** Return a ready path of the group, preferably not marginal, on which to send the command. */
-const struct dsm_switch_path *switch_way_to(const struct dsm_switch_view *view, uint16_t group_id);
+const struct dsm_switch_path *switch_pick_in_group(const struct dsm_switch_view *view, uint16_t group_id);

@@ -13,8 +13,8 @@
 #define FAILBACK_DELAYS 5  /* the preferred group must be ready for this many times delay_ms */
 #define FAILBACKS_MAX 3    /* pathd's limit on failback attempts; I/O works without one */
 #define DOUBLINGS_MAX 4U   /* of the delay after a failure */
-#define HELPED_MS 60000    /* pathd's limit: a switch that works this long resets the series */
-#define REST_MAX_MS 300000 /* pathd's limit: the other group may have been repaired by then */
+#define SERIES_RESET_MS 60000    /* pathd's limit: a switch that works this long resets the series */
+#define BACKOFF_MAX_MS 300000 /* pathd's limit: the other group may have been repaired by then */
 #define SERIES_FREE 2      /* pathd's limit on failovers without a backoff */
 #define SERIES_MAX 14      /* enough for the smallest delay_ms to reach BACKOFF_MAX_MS */
 
@@ -25,23 +25,23 @@ static void wake_at(struct dsm_switch *machine, uint64_t at_ms)
 }
 
 /* Request REPORT TARGET PORT GROUPS if it is due, and schedule the next by @next_ms. */
-static uint32_t look(struct dsm_switch *machine, uint64_t now_ms, uint64_t next_ms)
+static uint32_t request_report(struct dsm_switch *machine, uint64_t now_ms, uint64_t next_ms)
 {
 	const bool due = now_ms >= machine->look_ms;
 
 	machine->look_ms = due ? next_ms : MIN_OF(machine->look_ms, next_ms);
 	wake_at(machine, machine->look_ms);
-	return due ? DSM_SWITCH_DO_LOOK : 0;
+	return due ? DSM_SWITCH_DO_REPORT : 0;
 }
 
 /* ---- updating the history ---- */
 
-static void observe_need(struct dsm_switch *machine, const struct dsm_switch_view *view)
+static void update_active_path(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
 	const struct dsm_switch_path *active = switch_active(view);
-	struct dsm_switch_past *past = &machine->past;
+	struct dsm_switch_history *past = &machine->past;
 
-	if (active && past->in_need) {
+	if (active && past->no_active_path) {
 		machine->attempt.failures = 0;
 		machine->attempt.again_ms = 0;
 		machine->yields = false;
@@ -49,16 +49,16 @@ static void observe_need(struct dsm_switch *machine, const struct dsm_switch_vie
 	/*
 	 * Reset only while this node is using the LUN. A node that has yielded does not try again.
 	 */
-	if (past->used && !past->in_need && view->now_ms - past->taken_ms >= DSM_SWITCH_CALM_MS)
+	if (past->used && !past->no_active_path && view->now_ms - past->taken_ms >= DSM_SWITCH_QUIET_MS)
 		past->takes = 0;
 	if (active) {
 		past->used = true;
 		past->used_group = active->group_id;
-		past->in_need = false;
-	} else if (!past->in_need) {
-		past->in_need = true;
-		past->need_ms = view->now_ms;
-		if (view->now_ms - machine->series.switch_ms >= HELPED_MS)
+		past->no_active_path = false;
+	} else if (!past->no_active_path) {
+		past->no_active_path = true;
+		past->no_active_since_ms = view->now_ms;
+		if (view->now_ms - machine->series.switch_ms >= SERIES_RESET_MS)
 			machine->series.failovers = 0;
 		machine->attempt.failures = 0;
 		machine->attempt.again_ms = 0;
@@ -67,31 +67,31 @@ static void observe_need(struct dsm_switch *machine, const struct dsm_switch_vie
 }
 
 /* After an outage of all paths, the active path may recover slightly later: restart the delay. */
-static void observe_stand_in(struct dsm_switch_past *past, const struct dsm_switch_view *view)
+static void update_standby_path(struct dsm_switch_history *past, const struct dsm_switch_view *view)
 {
 	const bool there = switch_has_ready(view, DSM_ALUA_STANDBY);
 
-	if (!there && past->stand_in)
+	if (!there && past->standby_ready)
 		past->gone_ms = view->now_ms;
-	if (there && !past->stand_in && view->now_ms - past->gone_ms >= view->delay_ms)
-		past->need_ms = view->now_ms;
-	past->stand_in = there;
+	if (there && !past->standby_ready && view->now_ms - past->gone_ms >= view->delay_ms)
+		past->no_active_since_ms = view->now_ms;
+	past->standby_ready = there;
 }
 
 /* Do not fail back if the LUN has been moved again since; assume that was deliberate. */
-static void observe_home(struct dsm_switch_past *past, const struct dsm_switch_view *view)
+static void update_preferred_group(struct dsm_switch_history *past, const struct dsm_switch_view *view)
 {
-	const struct dsm_switch_path *home = dsm_switch_home(view->paths, view->count);
+	const struct dsm_switch_path *preferred_path = dsm_switch_preferred(view->paths, view->count);
 	const struct dsm_switch_path *there = switch_member(view, past->moved_to);
-	const bool ready = home && home->reach == DSM_SWITCH_READY && !home->marginal &&
-			   (home->state == DSM_ALUA_STANDBY || home->state == DSM_ALUA_NON_OPTIMIZED);
+	const bool ready = preferred_path && preferred_path->reach == DSM_SWITCH_READY && !preferred_path->marginal &&
+			   (preferred_path->state == DSM_ALUA_STANDBY || preferred_path->state == DSM_ALUA_NON_OPTIMIZED);
 
 	if (!there || (there->state != DSM_ALUA_OPTIMIZED && there->state != DSM_ALUA_TRANSITIONING) ||
-	    (home && home->state == DSM_ALUA_OPTIMIZED))
+	    (preferred_path && preferred_path->state == DSM_ALUA_OPTIMIZED))
 		past->moved = false;
-	if (ready && !past->home_ready)
-		past->home_ms = view->now_ms;
-	past->home_ready = ready;
+	if (ready && !past->preferred_ready)
+		past->preferred_since_ms = view->now_ms;
+	past->preferred_ready = ready;
 }
 
 /* ---- completing an attempt ---- */
@@ -100,7 +100,7 @@ static void extend_series(struct dsm_switch_series *series, enum dsm_switch_reas
 			  uint64_t now_ms)
 {
 	series->switch_ms = now_ms;
-	if (reason == DSM_SWITCH_ORDER)
+	if (reason == DSM_SWITCH_MANUAL)
 		series->failovers = 0;
 	if (reason != DSM_SWITCH_FAILOVER)
 		return;
@@ -111,26 +111,26 @@ static void extend_series(struct dsm_switch_series *series, enum dsm_switch_reas
 static uint32_t succeed(struct dsm_switch *machine, uint64_t now_ms)
 {
 	struct dsm_switch_attempt *attempt = &machine->attempt;
-	struct dsm_switch_past *past = &machine->past;
-	const bool ours = attempt->answer == DSM_SWITCH_ANSWER_GOOD ||
-			  attempt->answer == DSM_SWITCH_ANSWER_NONE;
+	struct dsm_switch_history *past = &machine->past;
+	const bool caused_by_us = attempt->answer == DSM_SWITCH_RESULT_GOOD ||
+			  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN;
 
 	attempt->phase = DSM_SWITCH_IDLE;
 	attempt->failures = 0;
 	attempt->attentions = 0;
-	past->need_ms = now_ms; /* the paths may first have to be probed for the size */
-	if (attempt->reason == DSM_SWITCH_ORDER) {
+	past->no_active_since_ms = now_ms; /* the paths may first have to be probed for the size */
+	if (attempt->reason == DSM_SWITCH_MANUAL) {
 		machine->ordered = false;
 		past->takes = 0;
-	} else if (!ours) {
+	} else if (!caused_by_us) {
 		return 0;
 	}
 	extend_series(&machine->series, attempt->reason, now_ms);
 	past->moved = attempt->reason == DSM_SWITCH_FAILOVER;
 	past->moved_to = attempt->group_id;
-	past->home_ready = false;
+	past->preferred_ready = false;
 	if (past->moved && attempt->takes) {
-		past->takes = attempt->own_loss ? MAX_OF(past->takes, (uint8_t)1) : past->takes + 1;
+		past->takes = attempt->lost_own_paths ? MAX_OF(past->takes, (uint8_t)1) : past->takes + 1;
 		past->taken_ms = now_ms;
 	}
 	return DSM_SWITCH_DO_SWITCHED;
@@ -144,7 +144,7 @@ static uint32_t fail(struct dsm_switch *machine, const struct dsm_switch_view *v
 	attempt->phase = DSM_SWITCH_IDLE;
 	attempt->attentions = 0;
 	attempt->again_ms = view->now_ms + ((uint64_t)view->delay_ms << doublings);
-	if (attempt->reason == DSM_SWITCH_ORDER) {
+	if (attempt->reason == DSM_SWITCH_MANUAL) {
 		machine->ordered = false;
 		return DSM_SWITCH_DO_FAILED;
 	}
@@ -156,15 +156,15 @@ static uint32_t fail(struct dsm_switch *machine, const struct dsm_switch_view *v
 }
 
 /* A command lost with its connection may have been executed. Wait for a path to check that. */
-static bool is_out_of_reach(const struct dsm_switch_attempt *attempt, const struct dsm_switch_view *view)
+static bool is_group_unreachable(const struct dsm_switch_attempt *attempt, const struct dsm_switch_view *view)
 {
-	return !switch_reaches(view, attempt->group_id) &&
-	       (attempt->answer == DSM_SWITCH_ANSWER_REFUSED || !switch_member(view, attempt->group_id) ||
-		view->now_ms - attempt->answered_ms >= DSM_SWITCH_COMING_MS);
+	return !switch_group_is_ready(view, attempt->group_id) &&
+	       (attempt->answer == DSM_SWITCH_RESULT_REFUSED || !switch_member(view, attempt->group_id) ||
+		view->now_ms - attempt->answered_ms >= DSM_SWITCH_PENDING_MS);
 }
 
 /* The reported ALUA state decides, not the command's status: GOOD may precede the transition. */
-static uint32_t settle(struct dsm_switch *machine, const struct dsm_switch_view *view)
+static uint32_t check_attempt(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
 	struct dsm_switch_attempt *attempt = &machine->attempt;
 	const struct dsm_switch_path *member = switch_member(view, attempt->group_id);
@@ -174,17 +174,17 @@ static uint32_t settle(struct dsm_switch *machine, const struct dsm_switch_view 
 	    (member->state == DSM_ALUA_OPTIMIZED ||
 	     (attempt->reason == DSM_SWITCH_FAILOVER && dsm_alua_state_active(member->state))))
 		return succeed(machine, view->now_ms);
-	if (attempt->answer == DSM_SWITCH_ANSWER_ATTENTION && ++attempt->attentions < ATTENTIONS_MAX) {
+	if (attempt->answer == DSM_SWITCH_RESULT_ATTENTION && ++attempt->attentions < ATTENTIONS_MAX) {
 		attempt->phase = DSM_SWITCH_IDLE;
 		return 0;
 	}
-	if (waited_ms >= DSM_TRANSITION_MS || is_out_of_reach(attempt, view) ||
-	    attempt->answer == DSM_SWITCH_ANSWER_ATTENTION)
+	if (waited_ms >= DSM_TRANSITION_MS || is_group_unreachable(attempt, view) ||
+	    attempt->answer == DSM_SWITCH_RESULT_ATTENTION)
 		return fail(machine, view);
 	if (view->look && !view->look->transition &&
-	    (attempt->answer != DSM_SWITCH_ANSWER_GOOD || waited_ms >= 2 * (uint64_t)view->delay_ms))
+	    (attempt->answer != DSM_SWITCH_RESULT_GOOD || waited_ms >= 2 * (uint64_t)view->delay_ms))
 		return fail(machine, view);
-	return look(machine, view->now_ms, view->now_ms + SOON_MS);
+	return request_report(machine, view->now_ms, view->now_ms + SOON_MS);
 }
 
 /* ---- starting an attempt ---- */
@@ -201,37 +201,37 @@ static uint32_t attempt_at(struct dsm_switch *machine, const struct dsm_switch_v
 	const uint64_t now_ms = view->now_ms;
 
 	if (now_ms < due_ms)
-		return look(machine, now_ms, MIN_OF(now_ms + POLL_MS, due_ms));
+		return request_report(machine, now_ms, MIN_OF(now_ms + POLL_MS, due_ms));
 	if (view->held) {
 		machine->look_ms = 0;
 		wake_at(machine, now_ms + SOON_MS);
 		return 0;
 	}
 	if (!view->look || (view->look->transition && now_ms - since_ms < DSM_TRANSITION_MS))
-		return look(machine, now_ms, now_ms + POLL_MS);
+		return request_report(machine, now_ms, now_ms + POLL_MS);
 	attempt->phase = DSM_SWITCH_SENT;
 	attempt->reason = reason;
 	attempt->path_id = path->id;
 	attempt->group_id = path->group_id;
 	attempt->takes = view->look->active;
-	attempt->own_loss = machine->past.used && !switch_reaches(view, machine->past.used_group);
+	attempt->lost_own_paths = machine->past.used && !switch_group_is_ready(view, machine->past.used_group);
 	return DSM_SWITCH_DO_SEND;
 }
 
-static uint32_t obey(struct dsm_switch *machine, const struct dsm_switch_view *view)
+static uint32_t run_manual_request(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
-	const struct dsm_switch_path *path = switch_way_to(view, machine->order_group);
+	const struct dsm_switch_path *path = switch_pick_in_group(view, machine->requested_group);
 
-	if (!path || view->now_ms - machine->order_ms >= DSM_TRANSITION_MS) {
+	if (!path || view->now_ms - machine->switch_requested_ms >= DSM_TRANSITION_MS) {
 		machine->ordered = false;
-		return DSM_SWITCH_DO_GIVE_UP;
+		return DSM_SWITCH_DO_ABANDON;
 	}
 	if (view->look && path->state == DSM_ALUA_OPTIMIZED) {
 		machine->ordered = false;
 		machine->past.moved = false;
 		return DSM_SWITCH_DO_UNNEEDED;
 	}
-	return attempt_at(machine, view, DSM_SWITCH_ORDER, path, machine->order_ms, 0);
+	return attempt_at(machine, view, DSM_SWITCH_MANUAL, path, machine->switch_requested_ms, 0);
 }
 
 /*
@@ -240,75 +240,75 @@ static uint32_t obey(struct dsm_switch *machine, const struct dsm_switch_view *v
  * without it.
  */
 static uint64_t earliest_ms(const struct dsm_switch *machine, const struct dsm_switch_view *view,
-			    unsigned int rests)
+			    unsigned int backoffs)
 {
 	const struct dsm_switch_series *series = &machine->series;
-	const uint64_t rest_ms = series->failovers <= SERIES_FREE
+	const uint64_t backoff_ms = series->failovers <= SERIES_FREE
 					 ? 0
 					 : (uint64_t)view->delay_ms << (series->failovers - SERIES_FREE);
-	const uint64_t rested_ms = series->failover_ms + rests * MIN_OF(rest_ms, (uint64_t)REST_MAX_MS);
+	const uint64_t backoff_end_ms = series->failover_ms + backoffs * MIN_OF(backoff_ms, (uint64_t)BACKOFF_MAX_MS);
 
-	return MAX_OF(rested_ms, machine->attempt.again_ms);
+	return MAX_OF(backoff_end_ms, machine->attempt.again_ms);
 }
 
 /* Delay a failover: the connection may recover, or the LUN may fail over implicitly. */
 static uint64_t failover_due_ms(const struct dsm_switch *machine, const struct dsm_switch_view *view,
-				bool own_loss)
+				bool lost_own_paths)
 {
-	const struct dsm_switch_past *past = &machine->past;
-	const unsigned int doublings = MIN_OF(past->takes, (uint8_t)(DSM_SWITCH_TAKES_MAX - 1));
+	const struct dsm_switch_history *past = &machine->past;
+	const unsigned int doublings = MIN_OF(past->takes, (uint8_t)(DSM_SWITCH_TAKEOVERS_MAX - 1));
 	uint64_t pause_ms = (uint64_t)view->delay_ms * (view->implicit ? 2 : 1);
 
-	if (!own_loss)
+	if (!lost_own_paths)
 		pause_ms = MAX_OF(pause_ms, (uint64_t)view->delay_ms << doublings);
-	if (switch_expects(view) || (!past->used && view->awaited))
-		pause_ms = MAX_OF(pause_ms, (uint64_t)DSM_SWITCH_COMING_MS);
-	return MAX_OF(past->need_ms + pause_ms, earliest_ms(machine, view, 1));
+	if (switch_has_pending_active(view) || (!past->used && view->awaited))
+		pause_ms = MAX_OF(pause_ms, (uint64_t)DSM_SWITCH_PENDING_MS);
+	return MAX_OF(past->no_active_since_ms + pause_ms, earliest_ms(machine, view, 1));
 }
 
 static uint32_t fail_over(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
-	const struct dsm_switch_path *path = switch_stand_in(view, machine->attempt.failures);
-	const struct dsm_switch_past *past = &machine->past;
-	const bool own_loss = past->used && !switch_reaches(view, past->used_group);
+	const struct dsm_switch_path *path = switch_pick_standby(view, machine->attempt.failures);
+	const struct dsm_switch_history *past = &machine->past;
+	const bool lost_own_paths = past->used && !switch_group_is_ready(view, past->used_group);
 
 	/* If no group is active, a switch takes the LUN from no other node. */
-	if (own_loss || past->takes < DSM_SWITCH_TAKES_MAX)
+	if (lost_own_paths || past->takes < DSM_SWITCH_TAKEOVERS_MAX)
 		machine->yields = false;
 	else if (view->look && !view->look->transition)
 		machine->yields = path && view->look->active;
-	if (!switch_has_reach(view, DSM_SWITCH_READY))
+	if (!switch_has_readiness(view, DSM_SWITCH_READY))
 		return 0;
 	if (!path || machine->yields)
-		return look(machine, view->now_ms, view->now_ms + POLL_MS);
-	return attempt_at(machine, view, DSM_SWITCH_FAILOVER, path, past->need_ms,
-			  failover_due_ms(machine, view, own_loss));
+		return request_report(machine, view->now_ms, view->now_ms + POLL_MS);
+	return attempt_at(machine, view, DSM_SWITCH_FAILOVER, path, past->no_active_since_ms,
+			  failover_due_ms(machine, view, lost_own_paths));
 }
 
 static uint32_t fail_back(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
-	const struct dsm_switch_past *past = &machine->past;
-	const uint64_t due_ms = MAX_OF(past->home_ms + (uint64_t)view->delay_ms * FAILBACK_DELAYS,
+	const struct dsm_switch_history *past = &machine->past;
+	const uint64_t due_ms = MAX_OF(past->preferred_since_ms + (uint64_t)view->delay_ms * FAILBACK_DELAYS,
 				       earliest_ms(machine, view, FAILBACK_DELAYS));
 
-	if (!view->failback || !past->moved || !past->home_ready)
+	if (!view->failback || !past->moved || !past->preferred_ready)
 		return 0;
 	return attempt_at(machine, view, DSM_SWITCH_FAILBACK,
-			  dsm_switch_home(view->paths, view->count), past->home_ms, due_ms);
+			  dsm_switch_preferred(view->paths, view->count), past->preferred_since_ms, due_ms);
 }
 
-static uint32_t consider(struct dsm_switch *machine, const struct dsm_switch_view *view)
+static uint32_t choose_switch(struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
 	if (machine->ordered)
-		return obey(machine, view);
+		return run_manual_request(machine, view);
 	if (!view->automatic) {
 		machine->yields = false;
 		return 0;
 	}
-	return machine->past.in_need ? fail_over(machine, view) : fail_back(machine, view);
+	return machine->past.no_active_path ? fail_over(machine, view) : fail_back(machine, view);
 }
 
-static bool has_hope(const struct dsm_switch *machine, const struct dsm_switch_view *view)
+static bool switch_may_help(const struct dsm_switch *machine, const struct dsm_switch_view *view)
 {
 	if (machine->attempt.phase != DSM_SWITCH_IDLE)
 		return true;
@@ -316,7 +316,7 @@ static bool has_hope(const struct dsm_switch *machine, const struct dsm_switch_v
 		return false;
 	return switch_has_ready(view, DSM_ALUA_STANDBY) ||
 	       switch_has_ready(view, DSM_ALUA_TRANSITIONING) ||
-	       (machine->past.in_need && machine->attempt.answered_ms != 0 && switch_expects(view));
+	       (machine->past.no_active_path && machine->attempt.answered_ms != 0 && switch_has_pending_active(view));
 }
 
 uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_view *view)
@@ -324,37 +324,37 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
 	uint32_t todo = 0;
 
 	machine->has_wake = false;
-	if (machine->attempt.phase == DSM_SWITCH_ANSWERED)
-		todo = settle(machine, view);
+	if (machine->attempt.phase == DSM_SWITCH_COMPLETED)
+		todo = check_attempt(machine, view);
 	if (machine->attempt.phase == DSM_SWITCH_IDLE) {
-		observe_need(machine, view);
-		observe_stand_in(&machine->past, view);
-		observe_home(&machine->past, view);
+		update_active_path(machine, view);
+		update_standby_path(&machine->past, view);
+		update_preferred_group(&machine->past, view);
 		if (todo == 0)
-			todo = consider(machine, view);
+			todo = choose_switch(machine, view);
 		else /* let the caller read ->attempt before the next one starts */
 			wake_at(machine, view->now_ms);
 	}
-	if (todo & (DSM_SWITCH_DO_UNNEEDED | DSM_SWITCH_DO_GIVE_UP))
+	if (todo & (DSM_SWITCH_DO_UNNEEDED | DSM_SWITCH_DO_ABANDON))
 		wake_at(machine, view->now_ms);
-	machine->hopeful = has_hope(machine, view);
+	machine->may_provide_path = switch_may_help(machine, view);
 	return todo;
 }
 
-void dsm_switch_answered(struct dsm_switch *machine, enum dsm_switch_answer answer, uint64_t now_ms)
+void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer, uint64_t now_ms)
 {
 	assert(machine->attempt.phase == DSM_SWITCH_SENT);
-	machine->attempt.phase = DSM_SWITCH_ANSWERED;
+	machine->attempt.phase = DSM_SWITCH_COMPLETED;
 	machine->attempt.answer = answer;
 	machine->attempt.answered_ms = now_ms;
 	machine->look_ms = 0;
 }
 
-void dsm_switch_order(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms)
+void dsm_switch_request(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms)
 {
 	assert(!machine->ordered);
 	machine->ordered = true;
-	machine->order_group = group_id;
-	machine->order_ms = now_ms;
+	machine->requested_group = group_id;
+	machine->switch_requested_ms = now_ms;
 	machine->look_ms = 0;
 }

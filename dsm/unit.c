@@ -39,16 +39,16 @@ static uint32_t compare_geometry(const struct dsm_geometry *a, const struct dsm_
 	if (!a->capacity_blocks || !b->capacity_blocks)
 		return 0;
 	if (a->block_bytes != b->block_bytes)
-		changes |= DSM_UNIT_BLOCK_SIZE;
+		changes |= DSM_LUN_BLOCK_SIZE;
 	if (a->capacity_blocks != b->capacity_blocks)
-		changes |= DSM_UNIT_CAPACITY;
+		changes |= DSM_LUN_CAPACITY;
 	if (a->physical_block_bytes != b->physical_block_bytes ||
 	    a->first_aligned_block != b->first_aligned_block)
-		changes |= DSM_UNIT_LIMITS;
+		changes |= DSM_LUN_LIMITS;
 	return changes;
 }
 
-uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *after)
+uint32_t dsm_lun_compare(const struct dsm_lun *before, const struct dsm_lun *after)
 {
 	const struct dsm_product *a = &before->product;
 	const struct dsm_product *b = &after->product;
@@ -56,17 +56,17 @@ uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *
 
 	if (dsm_identity_compare(&before->identity, &after->identity, true, NULL) !=
 	    DSM_IDENTITY_SAME)
-		changes |= DSM_UNIT_IDENTITY;
+		changes |= DSM_LUN_IDENTITY;
 	if (strcmp(a->vendor, b->vendor) != 0 || strcmp(a->product, b->product) != 0)
-		changes |= DSM_UNIT_PRODUCT;
+		changes |= DSM_LUN_PRODUCT;
 	if (strcmp(a->revision, b->revision) != 0)
-		changes |= DSM_UNIT_REVISION;
+		changes |= DSM_LUN_REVISION;
 	if (before->read_only != after->read_only)
-		changes |= DSM_UNIT_READ_ONLY;
+		changes |= DSM_LUN_READ_ONLY;
 	if (!same_limits(&before->limits, &after->limits))
-		changes |= DSM_UNIT_LIMITS;
+		changes |= DSM_LUN_LIMITS;
 	if (!same_port(&before->port, &after->port))
-		changes |= DSM_UNIT_PORT;
+		changes |= DSM_LUN_PORT;
 	return changes;
 }
 
@@ -113,17 +113,17 @@ void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *othe
 }
 
 /* A non-zero peripheral qualifier means that no LUN exists at this address. */
-static bool is_of_unit(const uint8_t *page, size_t length)
+static bool page_has_lun(const uint8_t *page, size_t length)
 {
 	return length == 0 || page[0] >> 5 == 0;
 }
 
-bool dsm_unit_is_still(const struct dsm_unit *known, const uint8_t *page_83, size_t page_83_length,
+bool dsm_lun_is_same(const struct dsm_lun *known, const uint8_t *page_83, size_t page_83_length,
 		       const uint8_t *page_80, size_t page_80_length)
 {
 	struct dsm_identity now;
 
-	if (!is_of_unit(page_83, page_83_length) || !is_of_unit(page_80, page_80_length))
+	if (!page_has_lun(page_83, page_83_length) || !page_has_lun(page_80, page_80_length))
 		return false;
 	dsm_identity_decode(page_83, page_83_length, page_80, page_80_length,
 			    known->product.vendor, known->product.product, &now);

@@ -36,13 +36,13 @@ int scsi_inquiry_decode(const uint8_t *data, size_t length, struct scsi_inquiry 
 
 int scsi_vpd_page(const uint8_t *data, size_t length, uint8_t page, size_t *end)
 {
-	size_t said;
+	size_t reported;
 
 	/* A target that ignores EVPD returns standard INQUIRY data, whose byte 1 does not match. */
 	if (length < 4 || data[1] != page)
 		return -EPROTO;
-	said = (size_t)get_be16(data + 2) + 4;
-	*end = said < length ? said : length;
+	reported = (size_t)get_be16(data + 2) + 4;
+	*end = reported < length ? reported : length;
 	return 0;
 }
 

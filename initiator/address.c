@@ -63,7 +63,7 @@ static bool read_ipv6(const char *host, struct in6_addr *out)
 }
 
 /* Rewrite an IPv6 address in canonical form, because targets and users spell it in various ways. */
-static void write_ipv6(char host[ISCSI_HOST_SIZE])
+static void canonicalize_ipv6(char host[ISCSI_HOST_SIZE])
 {
 	char text[INET6_ADDRSTRLEN];
 	char zone[ISCSI_HOST_SIZE];
@@ -145,7 +145,7 @@ int iscsi_address_parse(const char *text, struct iscsi_address *out, struct faul
 	if (ipv6 && !strchr(address.host, ':'))
 		return fault_set(fault, -EINVAL, "'%s' is not an IPv6 address", address.host);
 	if (ipv6)
-		write_ipv6(address.host);
+		canonicalize_ipv6(address.host);
 	end += bracketed;
 	if (end < length && text[end] != ':')
 		return fault_set(fault, -EINVAL, "only ':' and a port may follow ']'");

@@ -75,36 +75,36 @@ int iscsi_chap_response(uint8_t algorithm, uint8_t identifier,
 }
 
 static int check_credential(const struct iscsi_chap_credential *credential, unsigned int exceptions,
-			    const char *whose, struct fault *fault)
+			    const char *owner, struct fault *fault)
 {
 	if (credential->secret_length > ISCSI_CHAP_SECRET_MAX || credential->secret_length == 0)
-		return fault_set(fault, -EINVAL, "the %s CHAP secret must have 1 to %d bytes", whose,
+		return fault_set(fault, -EINVAL, "the %s CHAP secret must have 1 to %d bytes", owner,
 				 ISCSI_CHAP_SECRET_MAX);
 	if (credential->secret_length < ISCSI_CHAP_SECRET_MIN &&
 	    !(exceptions & ISCSI_CHAP_ALLOW_SHORT_SECRET))
 		return fault_set(fault, -EINVAL,
-				 "the %s CHAP secret has %zu bytes; fewer than %d are unsafe", whose,
+				 "the %s CHAP secret has %zu bytes; fewer than %d are unsafe", owner,
 				 credential->secret_length, ISCSI_CHAP_SECRET_MIN);
 	if (credential->secret_length > ISCSI_CHAP_SECRET_COMMON &&
 	    !(exceptions & ISCSI_CHAP_ALLOW_LONG_SECRET))
 		return fault_set(fault, -EINVAL,
 				 "the %s CHAP secret has %zu bytes; not every target takes more "
-				 "than %d", whose, credential->secret_length,
+				 "than %d", owner, credential->secret_length,
 				 ISCSI_CHAP_SECRET_COMMON);
 	return 0;
 }
 
-static int check_user(const char *user, const char *whose, struct fault *fault)
+static int check_user(const char *user, const char *owner, struct fault *fault)
 {
 	const size_t length = strnlen(user, ISCSI_CHAP_USER_MAX + 1);
 
 	if (length == 0 || length > ISCSI_CHAP_USER_MAX)
-		return fault_set(fault, -EINVAL, "the %s CHAP user must have 1 to %d bytes", whose,
+		return fault_set(fault, -EINVAL, "the %s CHAP user must have 1 to %d bytes", owner,
 				 ISCSI_CHAP_USER_MAX);
 	for (size_t i = 0; i < length; i++)
 		if ((unsigned char)user[i] < ' ' || user[i] == 0x7f)
 			return fault_set(fault, -EINVAL,
-					 "the %s CHAP user has control characters", whose);
+					 "the %s CHAP user has control characters", owner);
 	return 0;
 }
 
@@ -215,7 +215,7 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 	}
 	attempt -= remembered;
 	for (size_t i = 0; i < ARRAY_SIZE(offers); i++) {
-		uint8_t last_resort = i == 2 && !(allowed & (1U << 6 | 1U << 8));
+		uint8_t is_repeat = i == 2 && !(allowed & (1U << 6 | 1U << 8));
 
 		count = select_algorithms(offers[i].algorithms, offers[i].count, allowed,
 					  remembered ? proven : 0, out);
@@ -223,7 +223,7 @@ size_t iscsi_chap_offer(unsigned int allowed, uint8_t proven, unsigned int attem
 		 * If neither 6 nor 8 is allowed, the first offer was already 5 alone, so skip the
 		 * repeat.
 		 */
-		if (count > 0 && !last_resort && attempt-- == 0)
+		if (count > 0 && !is_repeat && attempt-- == 0)
 			return count;
 	}
 	return 0;

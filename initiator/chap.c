@@ -73,7 +73,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 	uint8_t algorithm;
 
 	if (iscsi_answer_kind(text) != ISCSI_ANSWER_VALUE)
-		return fault_because(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
+		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
 				     "target takes none of the CHAP algorithms offered");
 	if (!read_octet(text, &algorithm))
 		return fault_set(fault, -EPROTO, "CHAP_A=%s is not a number",
@@ -84,7 +84,7 @@ static int choose_algorithm(struct iscsi_chap *chap, const char *text, struct fa
 			return 0;
 		}
 	}
-	return fault_because(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
+	return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
 			     "target chose CHAP algorithm %u, which was not offered", algorithm);
 }
 
@@ -131,7 +131,7 @@ static bool is_reflected(const struct iscsi_chap *chap, const uint8_t *challenge
 	       memcmp(challenge, chap->auth->random + 1, chap->our_challenge_length) == 0;
 }
 
-int iscsi_chap_answer(struct iscsi_chap *chap, const char *algorithm_text,
+int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 		      const char *identifier_text, const char *challenge_text,
 		      struct iscsi_text_writer *writer, struct fault *fault)
 {
@@ -158,7 +158,7 @@ int iscsi_chap_answer(struct iscsi_chap *chap, const char *algorithm_text,
 				 ISCSI_CHAP_CHALLENGE_MAX);
 	chap->our_challenge_length = (uint8_t)iscsi_chap_digest_length(chap->algorithm);
 	if (is_reflected(chap, challenge, length))
-		return fault_because(fault, CAUSE_TARGET_UNPROVEN, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				     "target sent our own CHAP challenge back");
 	result = iscsi_chap_response(chap->algorithm, identifier, &auth->outgoing, challenge, length,
 				     response, fault);
@@ -186,23 +186,23 @@ int iscsi_chap_verify(struct iscsi_chap *chap, const char *user_text, const char
 			       fault_set(fault, -EPROTO, "target answered a CHAP challenge not sent") :
 			       0;
 	if (!user_text || !response_text)
-		return fault_because(fault, CAUSE_TARGET_UNPROVEN, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				     "target did not prove itself: no %s",
 				     user_text ? "CHAP_R" : "CHAP_N");
 	if (binary_value_parse(response_text, response, sizeof(response), &length) < 0 ||
 	    length != digest_length)
-		return fault_because(fault, CAUSE_TARGET_UNPROVEN, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				     "target's CHAP_R is not a value of %zu bytes", digest_length);
 	if (memeql_sec(response, chap->mirrored, length))
-		return fault_because(fault, CAUSE_TARGET_UNPROVEN, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				     "target answered with our own secret: a reflection, or the "
 				     "same secret is set for both directions");
 	if (!memeql_sec(response, chap->expected, length))
-		return fault_because(fault, CAUSE_TARGET_UNPROVEN, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				     "target's CHAP_R is wrong: it does not know the secret for "
 				     "its direction");
 	if (auth->incoming.user && strcmp(auth->incoming.user, user_text) != 0)
-		return fault_because(fault, CAUSE_TARGET_UNPROVEN, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_AUTH_FAILED, -EACCES,
 				     "target proved itself under another CHAP_N than configured");
 	return 0;
 }

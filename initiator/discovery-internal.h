@@ -22,8 +22,8 @@ struct discovery_list {
 };
 
 enum discovery_state {
-	DISCOVERY_OVER = 0, /* finished or not started */
-	DISCOVERY_ASKING,
+	DISCOVERY_IDLE = 0, /* finished or not started */
+	DISCOVERY_SEND_TARGETS,
 	DISCOVERY_LOGGING_OUT,
 };
 

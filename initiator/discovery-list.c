@@ -61,7 +61,7 @@ static void drop(struct discovery_list *list, const char *text, const struct fau
 }
 
 /* A target without a TargetAddress is reachable at the discovery portal. */
-static int end_target(struct discovery_list *list, const struct current *current,
+static int finish_target(struct discovery_list *list, const struct current *current,
 		      struct fault *fault)
 {
 	if (!current->valid || current->addressed)
@@ -74,7 +74,7 @@ static int on_name(struct discovery_list *list, struct current *current, const c
 {
 	char folded[ISCSI_NAME_SIZE];
 	struct fault why = { 0 };
-	int result = end_target(list, current, fault);
+	int result = finish_target(list, current, fault);
 
 	if (result < 0)
 		return result;
@@ -92,7 +92,7 @@ static int on_name(struct discovery_list *list, struct current *current, const c
 }
 
 static int on_address(struct discovery_list *list, struct current *current, const char *text,
-		      uint32_t place, struct fault *fault)
+		      uint32_t offset_in_text, struct fault *fault)
 {
 	struct iscsi_address address;
 	struct fault why = { 0 };
@@ -100,11 +100,11 @@ static int on_address(struct discovery_list *list, struct current *current, cons
 	if (!current->valid) /* the target was skipped, or there is none yet */
 		return 0;
 	current->addressed = true;
-	if (iscsi_address_parse(text + place, &address, &why) < 0) {
-		drop(list, text + place, &why);
+	if (iscsi_address_parse(text + offset_in_text, &address, &why) < 0) {
+		drop(list, text + offset_in_text, &why);
 		return 0;
 	}
-	return add(list, current->name, place, fault);
+	return add(list, current->name, offset_in_text, fault);
 }
 
 /*
@@ -118,7 +118,7 @@ static int on_malformed(struct discovery_list *list, struct current *current, co
 
 	drop(list, string, why);
 	if (strncmp(string, name, strlen(name)) == 0) {
-		result = end_target(list, current, fault);
+		result = finish_target(list, current, fault);
 		current->valid = false;
 	} else {
 		current->addressed = true;
@@ -157,7 +157,7 @@ int discovery_list_read(struct discovery_list *list, const char *text, size_t le
 		if (result < 0)
 			return result;
 	}
-	return end_target(list, &current, fault);
+	return finish_target(list, &current, fault);
 }
 
 bool discovery_list_get(const struct discovery_list *list, const char *text,

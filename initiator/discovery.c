@@ -50,7 +50,7 @@ static int send_output(struct iscsi_discovery *discovery, size_t data_bytes, uin
  * Assign a CmdSN. If the command window is closed, return true: the request must then be immediate,
  * which does not advance CmdSN. RFC 7143, 4.2.2.1.
  */
-static bool take_cmd_sn(struct iscsi_numbers *numbers, uint32_t *cmd_sn)
+static bool assign_cmd_sn(struct iscsi_numbers *numbers, uint32_t *cmd_sn)
 {
 	const bool immediate = serial_less(numbers->max_cmd_sn, numbers->cmd_sn);
 
@@ -73,7 +73,7 @@ static int send_text(struct iscsi_discovery *discovery, uint64_t lun, uint32_t t
 		.data_bytes = (uint32_t)data_bytes,
 	};
 
-	request.immediate = take_cmd_sn(&discovery->numbers, &request.cmd_sn);
+	request.immediate = assign_cmd_sn(&discovery->numbers, &request.cmd_sn);
 	memset(discovery->output, 0, sizeof(discovery->output));
 	iscsi_text_request_encode(discovery->output, &request);
 	memcpy(discovery->output + ISCSI_BHS_BYTES, request_text, data_bytes);
@@ -118,13 +118,13 @@ int iscsi_discovery_start(struct iscsi_discovery *discovery,
 	discovery->cid = negotiated->cid;
 	discovery->data_max = negotiated->parameters.max_recv_data_segment_length;
 	discovery->total_deadline_ms = now_ms + config->total_timeout_ms;
-	discovery->state = DISCOVERY_OVER;
+	discovery->state = DISCOVERY_IDLE;
 	if (negotiated->parameters.header_digest || negotiated->parameters.data_digest)
 		return fault_set(fault, -EINVAL, "a discovery session has no digests");
 	if (check_timeout(config->response_timeout_ms, "response", fault) < 0 ||
 	    check_timeout(config->total_timeout_ms, "discovery", fault) < 0)
 		return -EINVAL;
-	discovery->state = DISCOVERY_ASKING;
+	discovery->state = DISCOVERY_SEND_TARGETS;
 	return send_text(discovery, 0, ISCSI_TAG_NONE, now_ms);
 }
 
@@ -132,7 +132,7 @@ void iscsi_discovery_output(const struct iscsi_discovery *discovery, const uint8
 			    size_t *length)
 {
 	*bytes = discovery->output + discovery->output_sent;
-	*length = discovery->state == DISCOVERY_OVER ?
+	*length = discovery->state == DISCOVERY_IDLE ?
 			  0 : discovery->output_length - discovery->output_sent;
 }
 
@@ -144,7 +144,7 @@ void iscsi_discovery_sent(struct iscsi_discovery *discovery, size_t length)
 
 size_t iscsi_discovery_want(const struct iscsi_discovery *discovery)
 {
-	if (discovery->state == DISCOVERY_OVER || discovery->output_sent < discovery->output_length)
+	if (discovery->state == DISCOVERY_IDLE || discovery->output_sent < discovery->output_length)
 		return 0;
 	return intake_want(&discovery->intake);
 }
@@ -191,7 +191,7 @@ static int on_header(struct iscsi_discovery *discovery, struct fault *fault)
 	return (int)intake_expect(&discovery->intake, &frame, to);
 }
 
-static void take_window(struct iscsi_numbers *numbers, uint32_t exp_cmd_sn, uint32_t max_cmd_sn)
+static void update_window(struct iscsi_numbers *numbers, uint32_t exp_cmd_sn, uint32_t max_cmd_sn)
 {
 	if (serial_less(max_cmd_sn, exp_cmd_sn - 1))
 		return;
@@ -202,7 +202,7 @@ static void take_window(struct iscsi_numbers *numbers, uint32_t exp_cmd_sn, uint
 }
 
 /* Prepare to receive the next PDU. */
-static int wait_on(struct iscsi_discovery *discovery)
+static int expect_next_pdu(struct iscsi_discovery *discovery)
 {
 	intake_reset(&discovery->intake);
 	return ISCSI_DISCOVERY_WAIT;
@@ -215,10 +215,10 @@ static int on_text(struct iscsi_discovery *discovery, uint64_t now_ms, struct fa
 
 	if (iscsi_text_response_decode(&response, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
-	if (discovery->state != DISCOVERY_ASKING || response.itt != TEXT_TASK_TAG)
+	if (discovery->state != DISCOVERY_SEND_TARGETS || response.itt != TEXT_TASK_TAG)
 		return fault_set(fault, -EPROTO, "target sent a Text Response not asked for");
 	discovery->numbers.exp_stat_sn = response.stat_sn + 1;
-	take_window(&discovery->numbers, response.exp_cmd_sn, response.max_cmd_sn);
+	update_window(&discovery->numbers, response.exp_cmd_sn, response.max_cmd_sn);
 	discovery->text_length += response.data_bytes;
 	if (!response.final) {
 		if (response.ttt == ISCSI_TAG_NONE)
@@ -241,9 +241,9 @@ static int on_nop_in(struct iscsi_discovery *discovery, uint64_t now_ms, struct 
 
 	if (iscsi_nop_in_decode(&ping, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
-	take_window(&discovery->numbers, ping.exp_cmd_sn, ping.max_cmd_sn);
+	update_window(&discovery->numbers, ping.exp_cmd_sn, ping.max_cmd_sn);
 	if (ping.ttt == ISCSI_TAG_NONE)
-		return wait_on(discovery);
+		return expect_next_pdu(discovery);
 	iscsi_nop_out_encode(discovery->output, &(struct iscsi_nop_out){
 		.immediate = true,
 		.lun = ping.lun,
@@ -265,12 +265,12 @@ static int on_async(struct iscsi_discovery *discovery, struct fault *fault)
 	if (iscsi_async_decode(&message, discovery->intake.bhs, fault) < 0)
 		return -EPROTO;
 	discovery->numbers.exp_stat_sn = message.stat_sn + 1;
-	take_window(&discovery->numbers, message.exp_cmd_sn, message.max_cmd_sn);
+	update_window(&discovery->numbers, message.exp_cmd_sn, message.max_cmd_sn);
 	/* 1: log out, 2: connection dropped, 3: session dropped, 4: renegotiate. RFC 7143, 11.9.1 */
 	if (message.event >= 1 && message.event <= 3)
 		return fault_set(fault, -ECONNRESET, "target ended the discovery session (event %u)",
 				 message.event);
-	return wait_on(discovery);
+	return expect_next_pdu(discovery);
 }
 
 static int on_reject(struct iscsi_discovery *discovery, struct fault *fault)
@@ -283,7 +283,7 @@ static int on_reject(struct iscsi_discovery *discovery, struct fault *fault)
 					    "(reason 0x%02x)", reject.reason);
 }
 
-static int on_whole(struct iscsi_discovery *discovery, uint64_t now_ms, struct fault *fault)
+static int on_pdu(struct iscsi_discovery *discovery, uint64_t now_ms, struct fault *fault)
 {
 	const unsigned int opcode = discovery->intake.bhs[0] & 0x3f;
 
@@ -308,10 +308,10 @@ static int on_whole(struct iscsi_discovery *discovery, uint64_t now_ms, struct f
 }
 
 /* Update the state after @result. Once the list is complete, an error is reported as FINISH. */
-static int conclude(struct iscsi_discovery *discovery, int result)
+static int handle_result(struct iscsi_discovery *discovery, int result)
 {
 	if (result < 0 || result == ISCSI_DISCOVERY_FINISH)
-		discovery->state = DISCOVERY_OVER;
+		discovery->state = DISCOVERY_IDLE;
 	return result < 0 && discovery->complete ? ISCSI_DISCOVERY_FINISH : result;
 }
 
@@ -328,31 +328,31 @@ int iscsi_discovery_receive(struct iscsi_discovery *discovery, const uint8_t *by
 	if (result == INTAKE_HEADER)
 		result = on_header(discovery, fault);
 	if (result < 0)
-		return conclude(discovery, result);
-	if (result != INTAKE_WHOLE)
+		return handle_result(discovery, result);
+	if (result != INTAKE_COMPLETE)
 		return ISCSI_DISCOVERY_WAIT;
-	return conclude(discovery, on_whole(discovery, now_ms, fault));
+	return handle_result(discovery, on_pdu(discovery, now_ms, fault));
 }
 
 int iscsi_discovery_tick(struct iscsi_discovery *discovery, bool lost, uint64_t now_ms,
 			 struct fault *fault)
 {
-	if (discovery->state == DISCOVERY_OVER)
+	if (discovery->state == DISCOVERY_IDLE)
 		return ISCSI_DISCOVERY_WAIT;
 	if (discovery->complete)
 		fault = NULL;
 	if (lost)
-		return conclude(discovery, fault_set(fault, -ECONNRESET,
+		return handle_result(discovery, fault_set(fault, -ECONNRESET,
 						     "connection lost during discovery"));
 	if (now_ms < iscsi_discovery_deadline_ms(discovery))
 		return ISCSI_DISCOVERY_WAIT;
-	return conclude(discovery, fault_set(fault, -ETIMEDOUT,
+	return handle_result(discovery, fault_set(fault, -ETIMEDOUT,
 					     "target did not tell its targets in time"));
 }
 
 uint64_t iscsi_discovery_deadline_ms(const struct iscsi_discovery *discovery)
 {
-	if (discovery->state == DISCOVERY_OVER)
+	if (discovery->state == DISCOVERY_IDLE)
 		return UINT64_MAX;
 	return MIN_OF(discovery->response_deadline_ms, discovery->total_deadline_ms);
 }

@@ -41,7 +41,7 @@ enum intake_event intake_feed(struct intake *intake, const uint8_t *bytes, size_
 	}
 	store_data(intake, bytes, length);
 	intake->have += length;
-	return intake->have == intake->total ? INTAKE_WHOLE : INTAKE_MORE;
+	return intake->have == intake->total ? INTAKE_COMPLETE : INTAKE_MORE;
 }
 
 enum intake_event intake_expect(struct intake *intake, const struct iscsi_frame *frame,
@@ -51,5 +51,5 @@ enum intake_event intake_expect(struct intake *intake, const struct iscsi_frame 
 	intake->data_to = intake->data_from + frame->data_bytes;
 	intake->total = intake->data_to + pad4(frame->data_bytes);
 	intake->data = data;
-	return intake->total == ISCSI_BHS_BYTES ? INTAKE_WHOLE : INTAKE_MORE;
+	return intake->total == ISCSI_BHS_BYTES ? INTAKE_COMPLETE : INTAKE_MORE;
 }

@@ -23,7 +23,7 @@ struct intake {
 enum intake_event {
 	INTAKE_MORE,   /* more bytes are needed */
 	INTAKE_HEADER, /* ->bhs is complete: call intake_expect() */
-	INTAKE_WHOLE,  /* the PDU is complete */
+	INTAKE_COMPLETE,  /* the PDU is complete */
 };
 
 /** Prepare for the next PDU. */

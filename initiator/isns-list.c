@@ -16,8 +16,8 @@
 #define PORT_UDP 0x10000 /* RFC 4171, 6.3.2 */
 
 /* The attributes of one portal that have been read so far. */
-struct told_portal {
-	bool ours; /* false: a portal group of another node of the entity */
+struct portal_attributes {
+	bool matches_target; /* false: a portal group of another node of the entity */
 	const uint8_t *address; /* NULL: none yet */
 	uint32_t port;
 };
@@ -67,7 +67,7 @@ static int add_key(struct isns_list *list, const char *key, const char *value, s
  * Convert a portal to an address. Returns false if it is not a usable TCP address. The RFC encodes
  * IPv4 as ::ffff:a.b.c.d, but isnsadm registers ::a.b.c.d, so accept both.
  */
-static bool read_address(const struct told_portal *portal, struct iscsi_address *out)
+static bool read_address(const struct portal_attributes *portal, struct iscsi_address *out)
 {
 	static const uint8_t zeros[16];
 	const uint8_t *bytes = portal->address;
@@ -85,7 +85,7 @@ static bool read_address(const struct told_portal *portal, struct iscsi_address 
 }
 
 /* Add one portal of a target. *count is the number of portals that the target has so far. */
-static int add_portal(struct isns_list *list, const char *name, const struct told_portal *portal,
+static int add_portal(struct isns_list *list, const char *name, const struct portal_attributes *portal,
 		      uint32_t tag, size_t *count, struct fault *fault)
 {
 	struct iscsi_address address = { .has_tag = true, .tag = (uint16_t)tag };
@@ -107,24 +107,24 @@ int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_
 			  bool grouped, struct fault *fault)
 {
 	const uint32_t last_tag = grouped ? ISNS_TAG_GROUP_TAG : ISNS_TAG_PORT;
-	struct told_portal portal = { .ours = true };
+	struct portal_attributes portal = { .matches_target = true };
 	struct isns_attribute attribute;
 	size_t count = 0;
-	bool told = false;
+	bool listed = false;
 	int code = 0;
 
 	while (code == 0 && isns_attribute_next(&attributes, &attribute)) {
 		const bool given = attribute.length > 0;
 
 		if (attribute.tag == ISNS_TAG_GROUP_NAME && grouped)
-			portal.ours = given && strcasecmp((const char *)attribute.value, name) == 0;
+			portal.matches_target = given && strcasecmp((const char *)attribute.value, name) == 0;
 		if (attribute.tag == (grouped ? ISNS_TAG_GROUP_ADDRESS : ISNS_TAG_ADDRESS))
 			portal.address = given ? attribute.value : NULL;
 		if (attribute.tag == (grouped ? ISNS_TAG_GROUP_PORT : ISNS_TAG_PORT))
 			portal.port = given ? get_be32(attribute.value) : 0;
-		if (attribute.tag != last_tag || !portal.ours)
+		if (attribute.tag != last_tag || !portal.matches_target)
 			continue;
-		told = true;
+		listed = true;
 		/*
 		 * A portal group with a NULL tag means that the portal gives no access to the
 		 * target. RFC 4171, 6.5.4.
@@ -134,9 +134,9 @@ int isns_list_add_portals(struct isns_list *list, const char *name, struct isns_
 					  &count, fault);
 		portal.address = NULL;
 	}
-	if (told && count == 0)
+	if (listed && count == 0)
 		isns_list_drop(list, name, "none of its portals has a tag, an address and a TCP port");
-	return code < 0 ? code : told;
+	return code < 0 ? code : listed;
 }
 
 /* FNV-1a */

@@ -155,7 +155,7 @@ bool isns_attribute_find(struct isns_attributes attributes, uint32_t tag, struct
 	return false;
 }
 
-static bool fits_its_kind(const struct isns_attribute *attribute)
+static bool is_valid_for_tag(const struct isns_attribute *attribute)
 {
 	switch (attribute->tag) {
 	case ISNS_TAG_ENTITY:
@@ -187,7 +187,7 @@ int isns_response_decode(const struct isns_wire *wire, struct isns_attributes *k
 	*keys = left;
 	*operating = (struct isns_attributes){ 0 };
 	while (isns_attribute_next(&left, &attribute)) {
-		if (attribute.length % 4 != 0 || (attribute.length > 0 && !fits_its_kind(&attribute)))
+		if (attribute.length % 4 != 0 || (attribute.length > 0 && !is_valid_for_tag(&attribute)))
 			return fault_set(fault, -EPROTO, "server sent a malformed attribute %u of %u bytes",
 					 attribute.tag, attribute.length);
 		if (attribute.tag == ISNS_TAG_DELIMITER && !delimited) {
@@ -245,15 +245,15 @@ static int on_header(struct isns_wire *wire, struct fault *fault)
  * Reply to an SCN or ESI. The changes in an SCN are not parsed, because the caller queries the
  * server again. RFC 4171, 5.7.5.8 and 5.7.5.13.
  */
-static int answer_request(struct isns_wire *wire, struct fault *fault)
+static int reply_to_request(struct isns_wire *wire, struct fault *fault)
 {
 	const struct isns_message *message = &wire->message;
 	struct isns_attributes attributes = { message->payload.bytes, message->payload.length };
 	const bool known = message->function == ISNS_SCN || message->function == ISNS_ESI;
 	struct isns_attribute first;
 
-	if (wire->notices++ == ISNS_NOTICES_MAX)
-		return fault_set(fault, -EFBIG, "server sent more than %d requests", ISNS_NOTICES_MAX);
+	if (wire->notices++ == ISNS_SERVER_REQUESTS_MAX)
+		return fault_set(fault, -EFBIG, "server sent more than %d requests", ISNS_SERVER_REQUESTS_MAX);
 	isns_encode_begin(wire, message->function | ISNS_RESPONSE, 0, message->transaction);
 	append_number(wire, known ? ISNS_STATUS_GOOD : ISNS_STATUS_NOT_SUPPORTED);
 	if (message->function == ISNS_ESI && attributes.length <= ECHO_MAX)
@@ -288,13 +288,13 @@ int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t lengt
 		return 0;
 	wire->message.pdus = 0;
 	if (!(wire->message.function & ISNS_RESPONSE))
-		return answer_request(wire, fault);
+		return reply_to_request(wire, fault);
 	if (wire->message.payload.length < 4)
 		return fault_set(fault, -EPROTO, "server's answer has no status");
 	return 1;
 }
 
-bool isns_wire_take_news(struct isns_wire *wire)
+bool isns_wire_take_scn(struct isns_wire *wire)
 {
 	const bool news = wire->news;
 
@@ -309,7 +309,7 @@ struct isns_wire *isns_listener_new(void)
 	struct isns_wire *wire = calloc(1, sizeof(*wire));
 
 	if (wire)
-		wire->limit = ISNS_NOTICE_MAX;
+		wire->limit = ISNS_REQUEST_BYTES_MAX;
 	return wire;
 }
 

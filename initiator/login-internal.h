@@ -21,7 +21,7 @@ struct login_progress {
 	enum iscsi_stage stage;
 	enum login_auth_step step;
 	bool transit;                /* our last request has the T bit */
-	bool mutual_proven;          /* the target's CHAP_R was correct */
+	bool target_authenticated;          /* the target's CHAP_R was correct */
 	bool offer_refused;          /* the target rejected all offered CHAP algorithms */
 	bool answered;               /* a Login Response has set the command window */
 	unsigned int requests;       /* requests sent or being sent */
@@ -71,4 +71,4 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 		    struct fault *fault);
 
 /** Decide whether and when to retry after error @code, based on the status and the CHAP step. */
-enum iscsi_login_retry login_judge(const struct iscsi_login *login, int code);
+enum iscsi_login_retry login_classify_failure(const struct iscsi_login *login, int code);

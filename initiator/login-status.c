@@ -118,7 +118,7 @@ int login_on_status(struct iscsi_login *login, const struct iscsi_login_response
 		code = find_address(login, &login->redirect.address, fault);
 		return code < 0 ? code : ISCSI_LOGIN_REDIRECT;
 	}
-	return fault_because(fault, cause, code, "target answered with login status 0x%04x: %s",
+	return fault_set_cause(fault, cause, code, "target answered with login status 0x%04x: %s",
 			     status, iscsi_login_status_text(status));
 }
 
@@ -139,7 +139,7 @@ static bool another_offer_may_help(const struct iscsi_login *login)
 		login->chap.algorithm == ISCSI_CHAP_SHA256);
 }
 
-enum iscsi_login_retry login_judge(const struct iscsi_login *login, int code)
+enum iscsi_login_retry login_classify_failure(const struct iscsi_login *login, int code)
 {
 	const struct status_row *row = find_status(login->progress.status);
 

@@ -16,14 +16,14 @@
 #define UNKNOWN_KEYS_MAX 128
 
 /* The keys of one text sequence from the target, other than the operational ones. */
-struct reading {
+struct received_keys {
 	uint64_t seen; /* mask of 1 << iscsi_key_id */
 	size_t unknown;
 	const char *auth_method;
 	const char *chap_a, *chap_i, *chap_c, *chap_n, *chap_r;
 };
 
-static int write_identity(struct iscsi_login *login, struct fault *fault)
+static int write_names(struct iscsi_login *login, struct fault *fault)
 {
 	const struct iscsi_login_config *config = &login->config;
 	struct iscsi_text_writer *writer = &login->writer;
@@ -43,7 +43,7 @@ static int write_identity(struct iscsi_login *login, struct fault *fault)
 int login_begin(struct iscsi_login *login, struct fault *fault)
 {
 	const unsigned int methods = login->config.auth.methods;
-	int result = write_identity(login, fault);
+	int result = write_names(login, fault);
 
 	if (result < 0)
 		return result;
@@ -66,14 +66,14 @@ int login_begin(struct iscsi_login *login, struct fault *fault)
 /* ---- parsing a text sequence ---- */
 
 /* A key may appear only once per sequence. Unknown keys are compared with every earlier key. */
-static int check_duplicate(const struct iscsi_login *login, const struct reading *reading,
+static int check_duplicate(const struct iscsi_login *login, const struct received_keys *received_keys,
 			   const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 	struct iscsi_text_pair before;
 
-	if (pair->known && !(reading->seen & BIT(pair->known->id)))
+	if (pair->known && !(received_keys->seen & BIT(pair->known->id)))
 		return 0;
 	if (!pair->known) {
 		while (iscsi_text_next(&reader, &before, NULL) > 0 && before.key != pair->key)
@@ -87,12 +87,12 @@ static int check_duplicate(const struct iscsi_login *login, const struct reading
 			 iscsi_text_show(pair->key, pair->key_length, shown));
 }
 
-static int take_unknown(struct iscsi_login *login, struct reading *reading,
+static int handle_unknown_key(struct iscsi_login *login, struct received_keys *received_keys,
 			const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	char key[ISCSI_KEY_MAX + 1];
 
-	if (++reading->unknown > UNKNOWN_KEYS_MAX)
+	if (++received_keys->unknown > UNKNOWN_KEYS_MAX)
 		return fault_set(fault, -EPROTO, "target sent more than %d unknown keys",
 				 UNKNOWN_KEYS_MAX);
 	if (iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE)
@@ -106,29 +106,29 @@ static int take_unknown(struct iscsi_login *login, struct reading *reading,
  * Handle the declarative and authentication keys. Returns 1 if @pair is one of them, 0 if it is
  * not, or -EPROTO.
  */
-static int take_text(struct iscsi_login *login, struct reading *reading,
+static int handle_text_key(struct iscsi_login *login, struct received_keys *received_keys,
 		     const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	uint32_t number;
 
 	switch (pair->known->id) {
 	case ISCSI_KEY_AUTH_METHOD:
-		reading->auth_method = pair->value;
+		received_keys->auth_method = pair->value;
 		return 1;
 	case ISCSI_KEY_CHAP_A:
-		reading->chap_a = pair->value;
+		received_keys->chap_a = pair->value;
 		return 1;
 	case ISCSI_KEY_CHAP_I:
-		reading->chap_i = pair->value;
+		received_keys->chap_i = pair->value;
 		return 1;
 	case ISCSI_KEY_CHAP_C:
-		reading->chap_c = pair->value;
+		received_keys->chap_c = pair->value;
 		return 1;
 	case ISCSI_KEY_CHAP_N:
-		reading->chap_n = pair->value;
+		received_keys->chap_n = pair->value;
 		return 1;
 	case ISCSI_KEY_CHAP_R:
-		reading->chap_r = pair->value;
+		received_keys->chap_r = pair->value;
 		return 1;
 	case ISCSI_KEY_TARGET_ALIAS:
 		snprintf(login->negotiated.target_alias, sizeof(login->negotiated.target_alias),
@@ -148,7 +148,7 @@ static int take_text(struct iscsi_login *login, struct reading *reading,
 	}
 }
 
-static int take_pair(struct iscsi_login *login, struct reading *reading,
+static int handle_pair(struct iscsi_login *login, struct received_keys *received_keys,
 		     const struct iscsi_text_pair *pair, struct fault *fault)
 {
 	const unsigned int stage = login->progress.stage == ISCSI_STAGE_SECURITY ?
@@ -156,12 +156,12 @@ static int take_pair(struct iscsi_login *login, struct reading *reading,
 	const struct iscsi_key *key = pair->known;
 	int result;
 
-	if (check_duplicate(login, reading, pair, fault) < 0)
+	if (check_duplicate(login, received_keys, pair, fault) < 0)
 		return -EPROTO;
 	if (!key)
-		return take_unknown(login, reading, pair, fault);
+		return handle_unknown_key(login, received_keys, pair, fault);
 	if (!(key->uses & ISCSI_KEY_REPEATS))
-		reading->seen |= BIT(key->id);
+		received_keys->seen |= BIT(key->id);
 	/* A response such as "InitiatorAlias=NotUnderstood" is valid for an initiator's key. */
 	if (key->uses & ISCSI_KEY_INITIATOR_ONLY)
 		return iscsi_answer_kind(pair->value) != ISCSI_ANSWER_VALUE ? 0 :
@@ -170,20 +170,20 @@ static int take_pair(struct iscsi_login *login, struct reading *reading,
 	if (!(key->uses & stage))
 		return fault_set(fault, -EPROTO, "target sent %s in the %s stage", key->name,
 				 stage == ISCSI_KEY_SECURITY ? "security" : "operational");
-	result = take_text(login, reading, pair, fault);
+	result = handle_text_key(login, received_keys, pair, fault);
 	if (result != 0)
 		return result < 0 ? result : 0;
-	return negotiation_take(&login->negotiation, pair, &login->writer, fault);
+	return negotiation_handle_key(&login->negotiation, pair, &login->writer, fault);
 }
 
-static int read_sequence(struct iscsi_login *login, struct reading *reading, struct fault *fault)
+static int read_sequence(struct iscsi_login *login, struct received_keys *received_keys, struct fault *fault)
 {
 	struct iscsi_text_reader reader = { .bytes = login->text, .length = login->text_length };
 	struct iscsi_text_pair pair;
 	int result;
 
 	while ((result = iscsi_text_next(&reader, &pair, fault)) > 0) {
-		result = take_pair(login, reading, &pair, fault);
+		result = handle_pair(login, received_keys, &pair, fault);
 		if (result < 0)
 			return result;
 	}
@@ -192,42 +192,42 @@ static int read_sequence(struct iscsi_login *login, struct reading *reading, str
 
 /* ---- the security stage ---- */
 
-static int on_auth_method(struct iscsi_login *login, const struct reading *reading,
+static int on_auth_method(struct iscsi_login *login, const struct received_keys *received_keys,
 			  struct fault *fault)
 {
 	const unsigned int methods = login->config.auth.methods;
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 
-	if (!reading->auth_method)
+	if (!received_keys->auth_method)
 		return 0; /* no choice yet; the request limit bounds the wait */
-	if (strcmp(reading->auth_method, "CHAP") == 0 && methods & ISCSI_AUTH_CHAP) {
+	if (strcmp(received_keys->auth_method, "CHAP") == 0 && methods & ISCSI_AUTH_CHAP) {
 		login->progress.step = LOGIN_AUTH_ALGORITHM;
 		return iscsi_chap_write_offer(&login->chap, &login->writer, fault);
 	}
-	if (strcmp(reading->auth_method, "None") == 0 &&
+	if (strcmp(received_keys->auth_method, "None") == 0 &&
 	    (methods & ISCSI_AUTH_NONE || !(methods & ISCSI_AUTH_CHAP))) {
 		login->progress.step = LOGIN_AUTH_DONE;
 		login->progress.transit = true;
 		return 0;
 	}
-	if (strcmp(reading->auth_method, "None") == 0)
-		return fault_because(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
+	if (strcmp(received_keys->auth_method, "None") == 0)
+		return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
 				     "target wants no authentication, but CHAP is required");
-	return fault_because(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
+	return fault_set_cause(fault, CAUSE_TARGET_WITHOUT_CHAP, -EACCES,
 			     "target chose AuthMethod=%s, which was not offered",
-			     iscsi_text_show(reading->auth_method, strlen(reading->auth_method), shown));
+			     iscsi_text_show(received_keys->auth_method, strlen(received_keys->auth_method), shown));
 }
 
-static int on_algorithm(struct iscsi_login *login, const struct reading *reading,
+static int on_algorithm(struct iscsi_login *login, const struct received_keys *received_keys,
 			struct fault *fault)
 {
 	int result;
 
-	if (!reading->chap_a && !reading->chap_i && !reading->chap_c)
+	if (!received_keys->chap_a && !received_keys->chap_i && !received_keys->chap_c)
 		return 0;
 	login->progress.offer_refused =
-		reading->chap_a && iscsi_answer_kind(reading->chap_a) != ISCSI_ANSWER_VALUE;
-	result = iscsi_chap_answer(&login->chap, reading->chap_a, reading->chap_i, reading->chap_c,
+		received_keys->chap_a && iscsi_answer_kind(received_keys->chap_a) != ISCSI_ANSWER_VALUE;
+	result = iscsi_chap_respond(&login->chap, received_keys->chap_a, received_keys->chap_i, received_keys->chap_c,
 				   &login->writer, fault);
 	if (result < 0)
 		return result;
@@ -236,7 +236,7 @@ static int on_algorithm(struct iscsi_login *login, const struct reading *reading
 	return 0;
 }
 
-static int on_verdict(struct iscsi_login *login, const struct reading *reading, bool transit,
+static int on_chap_result(struct iscsi_login *login, const struct received_keys *received_keys, bool transit,
 		      struct fault *fault)
 {
 	int result;
@@ -245,45 +245,45 @@ static int on_verdict(struct iscsi_login *login, const struct reading *reading, 
 	 * Wait for the target's CHAP keys, unless it leaves the stage and so cannot send them
 	 * later.
 	 */
-	if (!reading->chap_n && !reading->chap_r && !transit)
+	if (!received_keys->chap_n && !received_keys->chap_r && !transit)
 		return 0;
-	result = iscsi_chap_verify(&login->chap, reading->chap_n, reading->chap_r, fault);
+	result = iscsi_chap_verify(&login->chap, received_keys->chap_n, received_keys->chap_r, fault);
 	if (result < 0)
 		return result;
 	login->progress.step = LOGIN_AUTH_DONE;
-	login->progress.mutual_proven = login->config.auth.incoming.secret != NULL;
+	login->progress.target_authenticated = login->config.auth.incoming.secret != NULL;
 	return 0;
 }
 
 /* AuthMethod and each CHAP key are valid in only one step. */
-static int check_step(const struct iscsi_login *login, const struct reading *reading,
+static int check_step(const struct iscsi_login *login, const struct received_keys *received_keys,
 		      struct fault *fault)
 {
 	const enum login_auth_step step = login->progress.step;
 	const char *stray = NULL;
 
-	if (reading->auth_method && step != LOGIN_AUTH_METHOD)
+	if (received_keys->auth_method && step != LOGIN_AUTH_METHOD)
 		stray = "AuthMethod";
-	else if ((reading->chap_a || reading->chap_i || reading->chap_c) &&
+	else if ((received_keys->chap_a || received_keys->chap_i || received_keys->chap_c) &&
 		 step != LOGIN_AUTH_ALGORITHM)
 		stray = "a CHAP challenge";
-	else if ((reading->chap_n || reading->chap_r) && step != LOGIN_AUTH_RESPONSE)
+	else if ((received_keys->chap_n || received_keys->chap_r) && step != LOGIN_AUTH_RESPONSE)
 		stray = "a CHAP response";
 	return stray ? fault_set(fault, -EPROTO, "target sent %s out of order", stray) : 0;
 }
 
-static int on_security(struct iscsi_login *login, const struct reading *reading, bool transit,
+static int on_security(struct iscsi_login *login, const struct received_keys *received_keys, bool transit,
 		       struct fault *fault)
 {
-	if (check_step(login, reading, fault) < 0)
+	if (check_step(login, received_keys, fault) < 0)
 		return -EPROTO;
 	switch (login->progress.step) {
 	case LOGIN_AUTH_METHOD:
-		return on_auth_method(login, reading, fault);
+		return on_auth_method(login, received_keys, fault);
 	case LOGIN_AUTH_ALGORITHM:
-		return on_algorithm(login, reading, fault);
+		return on_algorithm(login, received_keys, fault);
 	case LOGIN_AUTH_RESPONSE:
-		return on_verdict(login, reading, transit, fault);
+		return on_chap_result(login, received_keys, transit, fault);
 	case LOGIN_AUTH_DONE:
 		break;
 	}
@@ -328,7 +328,7 @@ static int finish(struct iscsi_login *login, const struct iscsi_login_response *
 				 response->tsih, login->config.tsih);
 	negotiated->tsih = response->tsih;
 	negotiated->chap_algorithm = login->chap.algorithm;
-	negotiated->mutual = login->progress.mutual_proven;
+	negotiated->mutual = login->progress.target_authenticated;
 	if (negotiation_finish(&login->negotiation, &negotiated->parameters, fault) < 0)
 		return -EPROTO;
 	return ISCSI_LOGIN_FINISH;
@@ -347,7 +347,7 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 		      struct fault *fault)
 {
 	const bool was_more = login->told < login->writer.length;
-	struct reading reading = { 0 };
+	struct received_keys received_keys = { 0 };
 	int result = check_stage(login, response, fault);
 
 	if (result < 0)
@@ -365,9 +365,9 @@ int login_on_response(struct iscsi_login *login, const struct iscsi_login_respon
 	login->told = 0;
 	if (response->more)
 		return ISCSI_LOGIN_SEND; /* an empty request asks for the rest */
-	result = read_sequence(login, &reading, fault);
+	result = read_sequence(login, &received_keys, fault);
 	if (result == 0 && login->progress.stage == ISCSI_STAGE_SECURITY)
-		result = on_security(login, &reading, response->transit, fault);
+		result = on_security(login, &received_keys, response->transit, fault);
 	if (result < 0)
 		return result;
 	login->text_length = 0;

@@ -40,7 +40,7 @@ void iscsi_login_freep(struct iscsi_login **login)
 
 static int fail(struct iscsi_login *login, int code)
 {
-	login->progress.retry = login_judge(login, code);
+	login->progress.retry = login_classify_failure(login, code);
 	login->state = ISCSI_LOGIN_STATE_FAILED;
 	iscsi_chap_wipe(&login->chap);
 	return code;
@@ -200,7 +200,7 @@ static int on_header(struct iscsi_login *login, struct fault *fault)
 }
 
 /* The ITT and the ISID must be the same in all PDUs of a login. RFC 7143, 11.13. */
-static int check_identity(const struct iscsi_login *login,
+static int check_itt_and_isid(const struct iscsi_login *login,
 			  const struct iscsi_login_response *response, struct fault *fault)
 {
 	if (response->itt != LOGIN_TASK_TAG)
@@ -212,7 +212,7 @@ static int check_identity(const struct iscsi_login *login,
 }
 
 /* ExpCmdSN and MaxCmdSN only increase, and an invalid window is ignored. RFC 7143, 4.2.2.1. */
-static void take_numbers(struct iscsi_login *login, const struct iscsi_login_response *response)
+static void update_sequence_numbers(struct iscsi_login *login, const struct iscsi_login_response *response)
 {
 	struct iscsi_numbers *numbers = &login->negotiated.numbers;
 
@@ -227,7 +227,7 @@ static void take_numbers(struct iscsi_login *login, const struct iscsi_login_res
 	login->progress.answered = true;
 }
 
-static int on_whole(struct iscsi_login *login, uint64_t now_ms, struct fault *fault)
+static int on_pdu(struct iscsi_login *login, uint64_t now_ms, struct fault *fault)
 {
 	struct iscsi_login_response response;
 	int action;
@@ -240,9 +240,9 @@ static int on_whole(struct iscsi_login *login, uint64_t now_ms, struct fault *fa
 	 */
 	if (response.status_class != 0)
 		return login_on_status(login, &response, fault);
-	if (check_identity(login, &response, fault) < 0)
+	if (check_itt_and_isid(login, &response, fault) < 0)
 		return -EPROTO;
-	take_numbers(login, &response);
+	update_sequence_numbers(login, &response);
 	login->text_length += response.data_bytes;
 	action = login_on_response(login, &response, fault);
 	if (action == ISCSI_LOGIN_SEND)
@@ -262,9 +262,9 @@ int iscsi_login_receive(struct iscsi_login *login, const uint8_t *bytes, size_t 
 		result = on_header(login, fault);
 	if (result < 0)
 		return fail(login, result);
-	if (result != INTAKE_WHOLE)
+	if (result != INTAKE_COMPLETE)
 		return ISCSI_LOGIN_WAIT;
-	result = on_whole(login, now_ms, fault);
+	result = on_pdu(login, now_ms, fault);
 	if (result < 0)
 		return fail(login, result);
 	if (result == ISCSI_LOGIN_FINISH)

@@ -136,7 +136,7 @@ int iscsi_target_fold(const char *text, char out[ISCSI_NAME_SIZE], struct fault 
 }
 
 /* Return true if @domain is not globally unique, so that two hosts in it can have the same name. */
-static bool belongs_to_nobody(const char *domain)
+static bool is_private_domain(const char *domain)
 {
 	static const char *const names[] = { "localdomain", "local", "internal", "intranet",
 					     "lan", "home", "corp", "private", "arpa", "test",
@@ -188,7 +188,7 @@ int iscsi_name_of_host(const char *host, unsigned int year, unsigned int month,
 		folded[i] = c;
 	}
 	domain = strchr(folded, '.');
-	if (!domain || belongs_to_nobody(domain + 1))
+	if (!domain || is_private_domain(domain + 1))
 		return fault_set(fault, -ENOENT, "host '%.64s' has no domain of its own", host);
 	*domain++ = '\0';
 	length = (size_t)snprintf(name, sizeof(name), "iqn.%04u-%02u.", year, month);

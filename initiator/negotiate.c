@@ -149,7 +149,7 @@ int negotiation_write_offer(const struct negotiation *negotiation, struct iscsi_
 }
 
 /* Return the mask of the list values that we offered or would accept. */
-static unsigned int our_words(const struct negotiation *negotiation, enum iscsi_key_id id)
+static unsigned int supported_values(const struct negotiation *negotiation, enum iscsi_key_id id)
 {
 	if (id == ISCSI_KEY_HEADER_DIGEST)
 		return negotiation->header_digests;
@@ -163,7 +163,7 @@ static bool is_digest(const struct iscsi_key *key)
 	return key->id == ISCSI_KEY_HEADER_DIGEST || key->id == ISCSI_KEY_DATA_DIGEST;
 }
 
-static int take_answer(struct negotiation *negotiation, const struct iscsi_key *key,
+static int handle_response(struct negotiation *negotiation, const struct iscsi_key *key,
 		       const char *text, struct fault *fault)
 {
 	uint32_t value;
@@ -174,8 +174,8 @@ static int take_answer(struct negotiation *negotiation, const struct iscsi_key *
 	if (iscsi_key_read(key, text, &value, fault) < 0)
 		return -EPROTO;
 	if (key->type == ISCSI_KEY_LIST) {
-		if (!(our_words(negotiation, key->id) & 1U << value))
-			return fault_because(fault, is_digest(key) ? CAUSE_DIGEST : CAUSE_OF_CODE, -EPROTO,
+		if (!(supported_values(negotiation, key->id) & 1U << value))
+			return fault_set_cause(fault, is_digest(key) ? CAUSE_DIGEST : CAUSE_OF_CODE, -EPROTO,
 					     "target chose %s=%s, which was not offered", key->name,
 					     key->words[value]);
 	} else if (!iscsi_key_agrees(key, negotiation->ours[key->id], value)) {
@@ -187,7 +187,7 @@ static int take_answer(struct negotiation *negotiation, const struct iscsi_key *
 }
 
 /* Respond to the target's proposal for a key that we did not offer. */
-static int answer_proposal(struct negotiation *negotiation, const struct iscsi_key *key,
+static int respond_to_proposal(struct negotiation *negotiation, const struct iscsi_key *key,
 			   const char *text, struct iscsi_text_writer *writer, struct fault *fault)
 {
 	uint32_t value;
@@ -198,7 +198,7 @@ static int answer_proposal(struct negotiation *negotiation, const struct iscsi_k
 	    (key->uses & ISCSI_KEY_LEADING && !negotiation->leading))
 		return iscsi_text_write(writer, fault, key->name, "Irrelevant");
 	if (key->type == ISCSI_KEY_LIST) {
-		if (iscsi_key_choose(key, text, our_words(negotiation, key->id), &value) < 0)
+		if (iscsi_key_choose(key, text, supported_values(negotiation, key->id), &value) < 0)
 			return iscsi_text_write(writer, fault, key->name, "Reject");
 	} else {
 		if (iscsi_key_read(key, text, &value, fault) < 0)
@@ -210,7 +210,7 @@ static int answer_proposal(struct negotiation *negotiation, const struct iscsi_k
 	return iscsi_key_write(writer, key, value, fault);
 }
 
-int negotiation_take(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
+int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
 		     struct iscsi_text_writer *writer, struct fault *fault)
 {
 	const struct iscsi_key *key = pair->known;
@@ -225,8 +225,8 @@ int negotiation_take(struct negotiation *negotiation, const struct iscsi_text_pa
 	if (declared) /* declarations need no response */
 		return iscsi_key_read(key, pair->value, &negotiation->result[key->id], fault);
 	if (negotiation->offered & BIT(key->id))
-		return take_answer(negotiation, key, pair->value, fault);
-	return answer_proposal(negotiation, key, pair->value, writer, fault);
+		return handle_response(negotiation, key, pair->value, fault);
+	return respond_to_proposal(negotiation, key, pair->value, writer, fault);
 }
 
 int negotiation_finish(const struct negotiation *negotiation, struct iscsi_parameters *out,
@@ -236,7 +236,7 @@ int negotiation_finish(const struct negotiation *negotiation, struct iscsi_param
 
 	if (!(negotiation->header_digests & 1U << result[ISCSI_KEY_HEADER_DIGEST]) ||
 	    !(negotiation->data_digests & 1U << result[ISCSI_KEY_DATA_DIGEST]))
-		return fault_because(fault, CAUSE_DIGEST, -EPROTO,
+		return fault_set_cause(fault, CAUSE_DIGEST, -EPROTO,
 				     "target does not agree to the digests required");
 	*out = (struct iscsi_parameters){
 		.header_digest = result[ISCSI_KEY_HEADER_DIGEST] == DIGEST_CRC32C,

@@ -45,7 +45,7 @@ int negotiation_write_offer(const struct negotiation *negotiation, struct iscsi_
  *
  * Returns 0, -EPROTO or -EMSGSIZE.
  */
-int negotiation_take(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
+int negotiation_handle_key(struct negotiation *negotiation, const struct iscsi_text_pair *pair,
 		     struct iscsi_text_writer *writer, struct fault *fault);
 
 /**

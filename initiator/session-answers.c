@@ -55,7 +55,7 @@ static int check_data_in(const struct slot *slot, const struct iscsi_data_in *pd
 	return 0;
 }
 
-int session_explain_data_in(const struct iscsi_session *session, const uint8_t *bhs,
+int session_data_in_error(const struct iscsi_session *session, const uint8_t *bhs,
 			    struct fault *fault)
 {
 	struct numbers numbers = session->numbers;
@@ -112,26 +112,26 @@ int session_set_status(const struct slot *slot, uint8_t status,
 {
 	const struct transfer *transfer = &slot->transfer;
 	struct iscsi_task_result *task = &event->task;
-	uint32_t wanted;
+	uint32_t expected;
 
 	if (UNLIKELY(residual->underflow_bytes > transfer->expected_bytes))
 		return fault_set(fault, -EPROTO, "target reported that %u of %u bytes are missing",
 				 residual->underflow_bytes, transfer->expected_bytes);
-	wanted = transfer->expected_bytes - residual->underflow_bytes;
-	task->outcome = ISCSI_OUTCOME_ANSWERED;
+	expected = transfer->expected_bytes - residual->underflow_bytes;
+	task->outcome = ISCSI_OUTCOME_STATUS;
 	task->status = status;
 	task->response = ISCSI_RESPONSE_COMPLETED;
 	task->reject_reason = 0;
-	task->transferred_bytes = MIN_OF(transfer->done_bytes, wanted);
+	task->transferred_bytes = MIN_OF(transfer->done_bytes, expected);
 	task->residual = *residual;
 	task->sense = NULL;
 	task->sense_bytes = 0;
-	if (UNLIKELY(slot->flags & SLOT_DAMAGED))
+	if (UNLIKELY(slot->flags & SLOT_DIGEST_ERROR))
 		task->outcome = ISCSI_OUTCOME_DATA_DIGEST;
 	else if (UNLIKELY(status == STATUS_GOOD && (slot->bursts > 0 || slot->ring_entries > 0)))
 		task->outcome = ISCSI_OUTCOME_DATA_MISSING; /* write data is still unsent */
 	else if (UNLIKELY((slot->flags & SLOT_READ) && status == STATUS_GOOD &&
-			  transfer->done_bytes < wanted))
+			  transfer->done_bytes < expected))
 		task->outcome = ISCSI_OUTCOME_DATA_MISSING;
 	return 0;
 }
@@ -163,7 +163,7 @@ static int on_scsi_response(struct iscsi_session *session, struct iscsi_event *e
 	if (pdu.response != ISCSI_RESPONSE_COMPLETED)
 		event->task.outcome = ISCSI_OUTCOME_TARGET_FAILURE;
 	set_sense(&session->input, &event->task.sense, &event->task.sense_bytes);
-	slot_end(session, slot, event);
+	slot_complete(session, slot, event);
 	return 0;
 }
 
@@ -232,7 +232,7 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event,
 	if (result < 0)
 		return result;
 	if (pdu.itt == ISCSI_TAG_NONE)
-		return pdu.ttt == ISCSI_TAG_NONE ? 0 : session_answer_ping(session, &pdu, fault);
+		return pdu.ttt == ISCSI_TAG_NONE ? 0 : session_reply_to_ping(session, &pdu, fault);
 	if (!session->ping.out || pdu.itt != session->ping.itt)
 		return fault_set(fault, -EPROTO, "target answered ping 0x%08x that was not sent",
 				 pdu.itt);
@@ -258,7 +258,7 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 			    struct fault *fault)
 {
 	struct iscsi_task_response pdu;
-	const struct own_request *request = &session->managements.request;
+	const struct control_pdu_request *request = &session->managements.request;
 	const int result = iscsi_task_response_decode(&pdu, session->input.header, fault);
 
 	if (result < 0)
@@ -273,7 +273,7 @@ static int on_task_response(struct iscsi_session *session, struct iscsi_event *e
 	/* Ignore a late response to a request that has already timed out. */
 	if (!request->out || pdu.itt != request->itt)
 		return 0;
-	session_end_management(session, true, pdu.answer, event);
+	session_finish_management(session, true, pdu.answer, event);
 	return 0;
 }
 
@@ -333,7 +333,7 @@ static int on_rejected_command(struct iscsi_session *session, uint32_t itt, uint
 		.outcome = ISCSI_OUTCOME_REJECTED,
 		.reject_reason = reason,
 	};
-	slot_end(session, slot, event);
+	slot_complete(session, slot, event);
 	return 0;
 }
 
@@ -357,7 +357,7 @@ static int on_reject(struct iscsi_session *session, struct iscsi_event *event, s
 		return on_rejected_command(session, itt, pdu.reason, event);
 	case ISCSI_OPCODE_TASK_REQUEST:
 		if (session->managements.request.out && itt == session->managements.request.itt) {
-			session_end_management(session, true, ISCSI_TASK_ANSWER_REJECTED, event);
+			session_finish_management(session, true, ISCSI_TASK_ANSWER_REJECTED, event);
 			return 0;
 		}
 		break;

@@ -11,7 +11,7 @@
 /*
  * Limit for unsent control PDUs in the ring. Further task management requests wait in their queue.
  */
-#define CONTROL_ENTRIES_USED_MAX (CONTROL_ENTRIES - ANSWERS_QUEUED - 2)
+#define CONTROL_ENTRIES_USED_MAX (CONTROL_ENTRIES - PING_REPLIES_MAX - 2)
 
 static uint32_t next_itt(struct iscsi_session *session, uint32_t low)
 {
@@ -35,7 +35,7 @@ void iscsi_session_ping(struct iscsi_session *session)
 void session_send_ping(struct iscsi_session *session)
 {
 	session->ping_wanted = false;
-	session->ping = (struct own_request){ .itt = next_itt(session, ITT_PING), .out = true };
+	session->ping = (struct control_pdu_request){ .itt = next_itt(session, ITT_PING), .out = true };
 	iscsi_nop_out_encode(append_control(session), &(struct iscsi_nop_out){
 							      .immediate = true,
 							      .itt = session->ping.itt,
@@ -45,17 +45,17 @@ void session_send_ping(struct iscsi_session *session)
 	session->counters.pings++;
 }
 
-int session_answer_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
+int session_reply_to_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
 			struct fault *fault)
 {
 	struct ring *ring = &session->ring;
 	struct entry *entry;
 
-	if (ring->entries[ENTRY_ANSWER] == ANSWERS_QUEUED)
+	if (ring->entries[ENTRY_PING_REPLY] == PING_REPLIES_MAX)
 		return fault_set(fault, -EPROTO,
-				 "target sent %u pings without reading an answer", ANSWERS_QUEUED);
-	entry = ring_append(ring, ENTRY_ANSWER, NO_SLOT, ISCSI_BHS_BYTES);
-	session->counters.pings_of_target++;
+				 "target sent %u pings without reading an answer", PING_REPLIES_MAX);
+	entry = ring_append(ring, ENTRY_PING_REPLY, NO_SLOT, ISCSI_BHS_BYTES);
+	session->counters.pings_from_target++;
 	iscsi_nop_out_encode(entry->header, &(struct iscsi_nop_out){
 						    .immediate = true,
 						    .lun = nop->lun,
@@ -97,7 +97,7 @@ int iscsi_session_manage(struct iscsi_session *session, enum iscsi_task_function
 	       function == ISCSI_TASK_I_T_NEXUS_RESET);
 	if (session->state == SESSION_FAILED)
 		return -ESHUTDOWN;
-	if (managements->queued == MANAGEMENTS_QUEUED)
+	if (managements->queued == MANAGEMENT_QUEUE_MAX)
 		return -EAGAIN;
 	managements->queue[managements->queued++] = (struct management){
 		.function = function,
@@ -122,7 +122,7 @@ bool session_has_management(const struct iscsi_session *session)
  * Dequeue the next task management request and return its RefCmdSN. Resets go before aborts,
  * because a reset also terminates the tasks that are waiting to be aborted.
  */
-static uint32_t take_management(struct iscsi_session *session, struct management *now)
+static uint32_t dequeue_management(struct iscsi_session *session, struct management *now)
 {
 	struct managements *managements = &session->managements;
 	struct slot *slot;
@@ -151,11 +151,11 @@ void session_start_management(struct iscsi_session *session)
 {
 	struct managements *managements = &session->managements;
 	struct management *now = &managements->now;
-	const uint32_t ref_cmd_sn = take_management(session, now);
+	const uint32_t ref_cmd_sn = dequeue_management(session, now);
 
 	now->cmd_sn = session->numbers.cmd_sn;
 	managements->request =
-		(struct own_request){ .itt = next_itt(session, ITT_MANAGEMENT), .out = true };
+		(struct control_pdu_request){ .itt = next_itt(session, ITT_MANAGEMENT), .out = true };
 	iscsi_task_request_encode(append_control(session), &(struct iscsi_task_request){
 								   .immediate = true,
 								   .function = now->function,
@@ -168,7 +168,7 @@ void session_start_management(struct iscsi_session *session)
 	session->counters.managements++;
 }
 
-static void end_abort(struct iscsi_session *session, bool aborted,
+static void finish_abort(struct iscsi_session *session, bool aborted,
 		      const struct iscsi_management_result *result, struct iscsi_event *event)
 {
 	struct slot *slot = slot_find(session, session->managements.now.task);
@@ -180,14 +180,14 @@ static void end_abort(struct iscsi_session *session, bool aborted,
 	if (aborted) {
 		event->task = (struct iscsi_task_result){ .outcome = ISCSI_OUTCOME_ABORTED,
 							  .function = ISCSI_TASK_ABORT_TASK };
-		slot_end(session, slot, event);
+		slot_complete(session, slot, event);
 		return;
 	}
 	event->kind = ISCSI_EVENT_MANAGEMENT_DONE;
 	event->management = *result;
 }
 
-void session_end_management(struct iscsi_session *session, bool answered,
+void session_finish_management(struct iscsi_session *session, bool answered,
 			    enum iscsi_task_answer answer, struct iscsi_event *event)
 {
 	struct managements *managements = &session->managements;
@@ -203,7 +203,7 @@ void session_end_management(struct iscsi_session *session, bool answered,
 
 	managements->request.out = false;
 	if (now->function == ISCSI_TASK_ABORT_TASK) {
-		end_abort(session, complete || (answered && answer == ISCSI_TASK_ANSWER_NO_TASK),
+		finish_abort(session, complete || (answered && answer == ISCSI_TASK_ANSWER_NO_TASK),
 			  &result, event);
 		return;
 	}
@@ -226,7 +226,7 @@ int iscsi_session_logout(struct iscsi_session *session, enum iscsi_logout_reason
 	if (session->state == SESSION_LOGOUT)
 		return -EALREADY;
 	session->state = SESSION_LOGOUT;
-	session->logout = (struct own_request){ .itt = next_itt(session, ITT_LOGOUT), .out = true };
+	session->logout = (struct control_pdu_request){ .itt = next_itt(session, ITT_LOGOUT), .out = true };
 	iscsi_logout_request_encode(append_control(session),
 				    &(struct iscsi_logout_request){
 					    .immediate = true,

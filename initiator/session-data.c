@@ -38,7 +38,7 @@ void buffers_write(const struct task_buffers *buffers, struct cursor *cursor, co
 	}
 }
 
-static struct burst *take_burst(struct burst_queue *queue)
+static struct burst *alloc_burst(struct burst_queue *queue)
 {
 	struct burst *burst;
 
@@ -49,7 +49,7 @@ static struct burst *take_burst(struct burst_queue *queue)
 	return burst;
 }
 
-static void put_burst(struct burst_queue *queue, struct burst *burst)
+static void free_burst(struct burst_queue *queue, struct burst *burst)
 {
 	burst->next = queue->free;
 	queue->free = (uint32_t)(burst - queue->memory);
@@ -59,7 +59,7 @@ void burst_append(struct iscsi_session *session, struct slot *slot, uint32_t ttt
 		  uint32_t bytes)
 {
 	struct burst_queue *queue = &session->bursts;
-	struct burst *burst = take_burst(queue);
+	struct burst *burst = alloc_burst(queue);
 	const uint32_t index = (uint32_t)(burst - queue->memory);
 
 	assert(index < session->slot_count * (session->agreed.max_r2ts + 1));
@@ -92,10 +92,10 @@ static void remove_first(struct iscsi_session *session)
 	queue->head = burst->next;
 	if (queue->head == NO_BURST)
 		queue->tail = NO_BURST;
-	put_burst(queue, burst);
+	free_burst(queue, burst);
 }
 
-void bursts_withdraw(struct iscsi_session *session, struct slot *slot)
+void bursts_cancel(struct iscsi_session *session, struct slot *slot)
 {
 	struct burst_queue *queue = &session->bursts;
 	const uint32_t index = slot_index(session, slot);
@@ -107,7 +107,7 @@ void bursts_withdraw(struct iscsi_session *session, struct slot *slot)
 		const uint32_t next = burst->next;
 
 		if (burst->slot == index) {
-			put_burst(queue, burst);
+			free_burst(queue, burst);
 		} else {
 			if (kept == NO_BURST)
 				queue->head = at;

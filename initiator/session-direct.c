@@ -21,30 +21,30 @@ size_t iscsi_session_direct(const struct iscsi_session *session, struct iovec *i
 	if (slot->buffers.count == 1)
 		cursor.offset = slot->transfer.done_bytes;
 	while (left > 0 && count < max) {
-		const struct iovec *place = &slot->buffers.iov[cursor.index];
-		const size_t here = MIN_OF(place->iov_len - cursor.offset, (size_t)left);
+		const struct iovec *segment = &slot->buffers.iov[cursor.index];
+		const size_t chunk = MIN_OF(segment->iov_len - cursor.offset, (size_t)left);
 
-		if (here > 0)
-			iov[count++] = (struct iovec){ (uint8_t *)place->iov_base + cursor.offset,
-						       here };
-		*bytes += here;
-		left -= (uint32_t)here;
+		if (chunk > 0)
+			iov[count++] = (struct iovec){ (uint8_t *)segment->iov_base + cursor.offset,
+						       chunk };
+		*bytes += chunk;
+		left -= (uint32_t)chunk;
 		cursor.index++;
 		cursor.offset = 0;
 	}
 	return count;
 }
 
-static void digest_placed(struct input *input, const struct task_buffers *buffers,
+static void digest_direct_data(struct input *input, const struct task_buffers *buffers,
 			  struct cursor cursor, uint32_t left)
 {
 	while (left > 0) {
-		const struct iovec *place = &buffers->iov[cursor.index];
-		const size_t here = MIN_OF(place->iov_len - cursor.offset, (size_t)left);
+		const struct iovec *segment = &buffers->iov[cursor.index];
+		const size_t chunk = MIN_OF(segment->iov_len - cursor.offset, (size_t)left);
 
 		input->running = iscsi_digest_extend(
-			input->running, (uint8_t *)place->iov_base + cursor.offset, here);
-		left -= (uint32_t)here;
+			input->running, (uint8_t *)segment->iov_base + cursor.offset, chunk);
+		left -= (uint32_t)chunk;
 		cursor.index++;
 		cursor.offset = 0;
 	}
@@ -63,10 +63,10 @@ void iscsi_session_received_direct(struct iscsi_session *session, size_t length)
 	if (slot->buffers.count == 1)
 		cursor.offset = slot->transfer.done_bytes;
 	if (session->agreed.data_digest)
-		digest_placed(input, &slot->buffers, cursor, (uint32_t)length);
+		digest_direct_data(input, &slot->buffers, cursor, (uint32_t)length);
 	if (slot->buffers.count > 1)
 		cursor_advance(&slot->buffers, &slot->transfer.cursor, (uint32_t)length);
-	slot_placed(session, slot, (uint32_t)length);
+	slot_add_read_bytes(session, slot, (uint32_t)length);
 	input->data_left -= (uint32_t)length;
 	session->counters.bytes_received += length;
 	session->silence.heard = true;

@@ -37,7 +37,7 @@ static bool collect(struct stream *stream, uint8_t *buffer, uint32_t *have, uint
 #define HAS_STATUS 0x01
 
 /* Fast validation of a Data-In header. If it fails, session_data_in_error() finds the reason. */
-static inline bool acceptable(const struct iscsi_session *session, const struct slot *slot,
+static inline bool is_valid_data_in(const struct iscsi_session *session, const struct slot *slot,
 			      const uint8_t *bhs, uint32_t bytes)
 {
 	const struct transfer *transfer = &slot->transfer;
@@ -61,8 +61,8 @@ static inline int begin_data_in(struct iscsi_session *session, const uint8_t *bh
 	struct input *input = &session->input;
 	struct slot *slot = slot_find(session, get_be32(bhs + 16));
 
-	if (UNLIKELY(!slot || !acceptable(session, slot, bhs, bytes)))
-		return session_explain_data_in(session, bhs, fault);
+	if (UNLIKELY(!slot || !is_valid_data_in(session, slot, bhs, bytes)))
+		return session_data_in_error(session, bhs, fault);
 	input->slot = slot;
 	input->flags = bhs[1];
 	input->status = bhs[3];
@@ -73,7 +73,7 @@ static inline int begin_data_in(struct iscsi_session *session, const uint8_t *bh
 	return 0;
 }
 
-static inline void place_read_data(struct iscsi_session *session, const uint8_t *bytes, uint32_t length)
+static inline void copy_read_data(struct iscsi_session *session, const uint8_t *bytes, uint32_t length)
 {
 	struct slot *slot = session->input.slot;
 
@@ -82,19 +82,19 @@ static inline void place_read_data(struct iscsi_session *session, const uint8_t 
 		       length);
 	else
 		buffers_write(&slot->buffers, &slot->transfer.cursor, bytes, length);
-	slot_placed(session, slot, length);
+	slot_add_read_bytes(session, slot, length);
 }
 
 /*
  * The common case for a read, with any status: all data arrived, without residual or digest error.
  */
-static inline bool is_plain(const struct input *input, const struct slot *slot)
+static inline bool is_complete_read(const struct input *input, const struct slot *slot)
 {
-	return !(input->flags & (OVERFLOW | UNDERFLOW)) && !(slot->flags & SLOT_DAMAGED) &&
+	return !(input->flags & (OVERFLOW | UNDERFLOW)) && !(slot->flags & SLOT_DIGEST_ERROR) &&
 	       slot->transfer.done_bytes == slot->transfer.expected_bytes;
 }
 
-static int set_odd_status(const struct input *input, const struct slot *slot,
+static int set_status_with_residual(const struct input *input, const struct slot *slot,
 			  struct iscsi_event *event, struct fault *fault)
 {
 	const struct iscsi_residual residual = {
@@ -105,7 +105,7 @@ static int set_odd_status(const struct input *input, const struct slot *slot,
 	return session_set_status(slot, input->status, &residual, event, fault);
 }
 
-static inline int end_data_in(struct iscsi_session *session, struct iscsi_event *event,
+static inline int finish_data_in(struct iscsi_session *session, struct iscsi_event *event,
 			      struct fault *fault)
 {
 	const struct input *input = &session->input;
@@ -114,32 +114,32 @@ static inline int end_data_in(struct iscsi_session *session, struct iscsi_event 
 	session->input.slot = NULL;
 	if (!(input->flags & HAS_STATUS))
 		return 0;
-	if (LIKELY(is_plain(input, slot))) {
+	if (LIKELY(is_complete_read(input, slot))) {
 		event->task = (struct iscsi_task_result){
-			.outcome = ISCSI_OUTCOME_ANSWERED,
+			.outcome = ISCSI_OUTCOME_STATUS,
 			.status = input->status,
 			.transferred_bytes = slot->transfer.done_bytes,
 		};
 	} else {
-		const int result = set_odd_status(input, slot, event, fault);
+		const int result = set_status_with_residual(input, slot, event, fault);
 
 		if (result < 0)
 			return result;
 	}
-	slot_end(session, slot, event);
+	slot_complete(session, slot, event);
 	return 0;
 }
 
 /* ---- PDUs ---- */
 
-static inline int end_pdu(struct iscsi_session *session, struct iscsi_event *event,
+static inline int finish_pdu(struct iscsi_session *session, struct iscsi_event *event,
 			  struct fault *fault)
 {
 	const int result = LIKELY(session->input.slot != NULL) ?
-				   end_data_in(session, event, fault) :
+				   finish_data_in(session, event, fault) :
 				   session_on_pdu(session, event, fault);
 
-	session->input.phase = INPUT_NOTHING;
+	session->input.phase = INPUT_BETWEEN_PDUS;
 	return UNLIKELY(result < 0) ? result : 1;
 }
 
@@ -159,7 +159,7 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 		return result;
 	session->counters.pdus_received++;
 	if (bytes == 0)
-		return end_pdu(session, event, fault);
+		return finish_pdu(session, event, fault);
 	input->phase = INPUT_DATA;
 	input->data_left = bytes;
 	input->trailer_bytes =
@@ -194,7 +194,7 @@ static inline int begin_header(struct iscsi_session *session, const uint8_t *bhs
 }
 
 /* Fast path: the whole header is available and has no AHS. */
-static int take_whole_header(struct iscsi_session *session, struct stream *stream,
+static int receive_whole_header(struct iscsi_session *session, struct stream *stream,
 			     struct iscsi_event *event, struct fault *fault)
 {
 	const uint8_t *bhs = stream->next;
@@ -211,7 +211,7 @@ static int take_whole_header(struct iscsi_session *session, struct stream *strea
 	return begin_data(session, bhs, event, fault);
 }
 
-static int take_header(struct iscsi_session *session, struct stream *stream, struct fault *fault)
+static int receive_header(struct iscsi_session *session, struct stream *stream, struct fault *fault)
 {
 	struct input *input = &session->input;
 	int result;
@@ -237,7 +237,7 @@ static int begin_pdu(struct iscsi_session *session, struct stream *stream,
 		     struct iscsi_event *event, struct fault *fault)
 {
 	if (LIKELY(available(stream) >= session->agreed.answer_bytes && stream->next[4] == 0))
-		return take_whole_header(session, stream, event, fault);
+		return receive_whole_header(session, stream, event, fault);
 	if (available(stream) == 0)
 		return 0;
 	session->input.phase = INPUT_HEADER;
@@ -246,7 +246,7 @@ static int begin_pdu(struct iscsi_session *session, struct stream *stream,
 }
 
 /* Skip the AHS, because none is defined for the PDUs that a target sends. */
-static int take_ahs(struct iscsi_session *session, struct stream *stream,
+static int skip_ahs(struct iscsi_session *session, struct stream *stream,
 		    struct iscsi_event *event, struct fault *fault)
 {
 	struct input *input = &session->input;
@@ -264,7 +264,7 @@ static int take_ahs(struct iscsi_session *session, struct stream *stream,
 	return 1;
 }
 
-static int take_header_digest(struct iscsi_session *session, struct stream *stream,
+static int receive_header_digest(struct iscsi_session *session, struct stream *stream,
 			      struct iscsi_event *event, struct fault *fault)
 {
 	struct input *input = &session->input;
@@ -280,7 +280,7 @@ static int take_header_digest(struct iscsi_session *session, struct stream *stre
 	return begin_data(session, input->header, event, fault);
 }
 
-static void keep(struct input *input, const uint8_t *bytes, size_t length)
+static void save_segment_data(struct input *input, const uint8_t *bytes, size_t length)
 {
 	const size_t room = sizeof(input->kept) - input->kept_bytes;
 	const size_t now = MIN_OF(length, room);
@@ -290,16 +290,16 @@ static void keep(struct input *input, const uint8_t *bytes, size_t length)
 }
 
 /* Compute the CRC right after the copy, while the bytes are still in the CPU cache. */
-static int take_data(struct iscsi_session *session, struct stream *stream)
+static int receive_data(struct iscsi_session *session, struct stream *stream)
 {
 	struct input *input = &session->input;
 	const size_t now = MIN_OF(available(stream), (size_t)input->data_left);
 
 	if (LIKELY(now > 0)) {
 		if (input->slot)
-			place_read_data(session, stream->next, (uint32_t)now);
+			copy_read_data(session, stream->next, (uint32_t)now);
 		else
-			keep(input, stream->next, now);
+			save_segment_data(input, stream->next, now);
 		input->data_left -= (uint32_t)now;
 		if (session->agreed.data_digest)
 			input->running = iscsi_digest_extend(input->running, stream->next, now);
@@ -327,11 +327,11 @@ static int check_data_digest(struct iscsi_session *session, struct fault *fault)
 	if (!input->slot)
 		return fault_set(fault, -EBADMSG, "the data of a %s has a wrong digest",
 				 iscsi_opcode_name(input->frame.opcode));
-	input->slot->flags |= SLOT_DAMAGED;
+	input->slot->flags |= SLOT_DIGEST_ERROR;
 	return 0;
 }
 
-static int take_trailer(struct iscsi_session *session, struct stream *stream,
+static int receive_trailer(struct iscsi_session *session, struct stream *stream,
 			struct iscsi_event *event, struct fault *fault)
 {
 	struct input *input = &session->input;
@@ -346,21 +346,21 @@ static int take_trailer(struct iscsi_session *session, struct stream *stream,
 				return result;
 		}
 	}
-	return end_pdu(session, event, fault);
+	return finish_pdu(session, event, fault);
 }
 
 /*
  * Fast path for a Data-In that is completely available. It has the same checks and effects as
  * step(), but skips the phases. Returns false if the caller must use step().
  */
-static inline bool take_whole_data_in(struct iscsi_session *session, struct stream *stream,
+static inline bool receive_whole_data_in(struct iscsi_session *session, struct stream *stream,
 				      struct iscsi_event *event, struct fault *fault, int *result)
 {
 	const struct agreed *agreed = &session->agreed;
 	const uint8_t *bhs = stream->next;
 	uint32_t bytes;
 
-	if (session->input.phase != INPUT_NOTHING || !agreed->plain ||
+	if (session->input.phase != INPUT_BETWEEN_PDUS || !agreed->plain ||
 	    available(stream) < ISCSI_BHS_BYTES)
 		return false;
 	bytes = get_be24(bhs + 5);
@@ -372,9 +372,9 @@ static inline bool take_whole_data_in(struct iscsi_session *session, struct stre
 	if (UNLIKELY(*result < 0))
 		return true;
 	session->counters.pdus_received++;
-	place_read_data(session, bhs + ISCSI_BHS_BYTES, bytes);
+	copy_read_data(session, bhs + ISCSI_BHS_BYTES, bytes);
 	stream->next += ISCSI_BHS_BYTES + bytes;
-	*result = end_data_in(session, event, fault);
+	*result = finish_data_in(session, event, fault);
 	return true;
 }
 
@@ -382,18 +382,18 @@ static inline int step(struct iscsi_session *session, struct stream *stream,
 		       struct iscsi_event *event, struct fault *fault)
 {
 	switch (session->input.phase) {
-	case INPUT_NOTHING:
+	case INPUT_BETWEEN_PDUS:
 		return begin_pdu(session, stream, event, fault);
 	case INPUT_HEADER:
-		return take_header(session, stream, fault);
+		return receive_header(session, stream, fault);
 	case INPUT_AHS:
-		return take_ahs(session, stream, event, fault);
+		return skip_ahs(session, stream, event, fault);
 	case INPUT_HEADER_DIGEST:
-		return take_header_digest(session, stream, event, fault);
+		return receive_header_digest(session, stream, event, fault);
 	case INPUT_DATA:
-		return take_data(session, stream);
+		return receive_data(session, stream);
 	case INPUT_TRAILER:
-		return take_trailer(session, stream, event, fault);
+		return receive_trailer(session, stream, event, fault);
 	}
 	return 0;
 }
@@ -414,7 +414,7 @@ int iscsi_session_receive(struct iscsi_session *session, const uint8_t *bytes, s
 			return 0;
 	}
 	do {
-		if (LIKELY(take_whole_data_in(session, &stream, event, fault, &result)))
+		if (LIKELY(receive_whole_data_in(session, &stream, event, fault, &result)))
 			result = result < 0 ? result : 1;
 		else
 			result = step(session, &stream, event, fault);

@@ -18,7 +18,7 @@ void ring_set_payload(struct iscsi_session *session, struct entry *entry, struct
 	slot->ring_entries++;
 }
 
-void ring_withdraw(struct iscsi_session *session, struct slot *slot)
+void ring_cancel_data_out(struct iscsi_session *session, struct slot *slot)
 {
 	struct ring *ring = &session->ring;
 	const uint32_t index = slot_index(session, slot);
@@ -29,7 +29,7 @@ void ring_withdraw(struct iscsi_session *session, struct slot *slot)
 
 		if (entry->kind != ENTRY_DATA || entry->slot != index || begun)
 			continue;
-		entry->kind = ENTRY_VOID;
+		entry->kind = ENTRY_CANCELLED;
 		entry->wire_bytes = 0;
 		slot->ring_entries--;
 	}
@@ -68,11 +68,11 @@ static bool add_payload(struct vector *vector, const struct task_buffers *buffer
 {
 	while (left > 0) {
 		const struct iovec *iov = &buffers->iov[cursor.index];
-		const size_t here = MIN_OF(iov->iov_len - cursor.offset, (size_t)left);
+		const size_t chunk = MIN_OF(iov->iov_len - cursor.offset, (size_t)left);
 
-		if (here > 0 && !add(vector, (uint8_t *)iov->iov_base + cursor.offset, here))
+		if (chunk > 0 && !add(vector, (uint8_t *)iov->iov_base + cursor.offset, chunk))
 			return false;
-		left -= (uint32_t)here;
+		left -= (uint32_t)chunk;
 		cursor.index++;
 		cursor.offset = 0;
 	}
@@ -86,11 +86,11 @@ static uint32_t payload_digest(const struct task_buffers *buffers, struct cursor
 
 	while (left > 0) {
 		const struct iovec *iov = &buffers->iov[cursor.index];
-		const size_t here = MIN_OF(iov->iov_len - cursor.offset, (size_t)left);
+		const size_t chunk = MIN_OF(iov->iov_len - cursor.offset, (size_t)left);
 
 		running = iscsi_digest_extend(running, (uint8_t *)iov->iov_base + cursor.offset,
-					      here);
-		left -= (uint32_t)here;
+					      chunk);
+		left -= (uint32_t)chunk;
 		cursor.index++;
 		cursor.offset = 0;
 	}
@@ -101,7 +101,7 @@ static uint32_t payload_digest(const struct task_buffers *buffers, struct cursor
  * Set ExpStatSN as late as possible, so that it is current. The header digest covers it, so compute
  * that here too.
  */
-static void seal_header(const struct iscsi_session *session, struct entry *entry)
+static void finalize_header(const struct iscsi_session *session, struct entry *entry)
 {
 	put_be32(entry->header + 28, session->numbers.exp_stat_sn);
 	if (session->agreed.header_digest) {
@@ -112,7 +112,7 @@ static void seal_header(const struct iscsi_session *session, struct entry *entry
 	}
 }
 
-static void seal_data(const struct iscsi_session *session, struct entry *entry)
+static void set_data_digest(const struct iscsi_session *session, struct entry *entry)
 {
 	const uint32_t padding = pad4(entry->payload_bytes);
 	const struct slot *slot = &session->slots[entry->slot];
@@ -131,7 +131,7 @@ static bool add_entry(struct iscsi_session *session, struct vector *vector, stru
 	if (LIKELY(entry->payload_bytes == 0))
 		return true;
 	if (session->agreed.data_digest && !entry->digested)
-		seal_data(session, entry);
+		set_data_digest(session, entry);
 	if (!add_payload(vector, &session->slots[entry->slot].buffers, entry->cursor,
 			 entry->payload_bytes))
 		return false;
@@ -157,10 +157,10 @@ size_t iscsi_session_gather(struct iscsi_session *session, struct iovec *iov, si
 	for (uint32_t at = ring->head; at != ring->tail; at++) {
 		struct entry *entry = ring_entry(ring, at);
 
-		if (UNLIKELY(entry->kind == ENTRY_VOID))
+		if (UNLIKELY(entry->kind == ENTRY_CANCELLED))
 			continue;
 		if (LIKELY(vector.skip == 0))
-			seal_header(session, entry);
+			finalize_header(session, entry);
 		if (!add_entry(session, &vector, entry))
 			break;
 	}
@@ -174,7 +174,7 @@ size_t iscsi_session_gather(struct iscsi_session *session, struct iovec *iov, si
  * Compare the ITT, because a malicious response to a partly sent command may have completed its
  * task, and the slot may have been reused.
  */
-static inline void mark_begun(struct iscsi_session *session, const struct entry *entry)
+static inline void mark_task_sent(struct iscsi_session *session, const struct entry *entry)
 {
 	struct slot *slot;
 
@@ -199,8 +199,8 @@ static void release_payload(struct iscsi_session *session, const struct entry *e
 
 static inline void retire(struct iscsi_session *session, const struct entry *entry)
 {
-	mark_begun(session, entry);
-	if (UNLIKELY(entry->payload_bytes > 0) && entry->kind != ENTRY_VOID)
+	mark_task_sent(session, entry);
+	if (UNLIKELY(entry->payload_bytes > 0) && entry->kind != ENTRY_CANCELLED)
 		release_payload(session, entry);
 	session->ring.entries[entry->counted_as]--;
 }
@@ -217,7 +217,7 @@ void iscsi_session_sent(struct iscsi_session *session, size_t length)
 
 		if (length < entry->wire_bytes) {
 			if (length > 0)
-				mark_begun(session, entry);
+				mark_task_sent(session, entry);
 			ring->head_sent = (uint32_t)length;
 			return;
 		}

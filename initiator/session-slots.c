@@ -49,20 +49,20 @@ static void defer(struct iscsi_session *session, struct slot *slot, struct iscsi
 	event->kind = ISCSI_EVENT_NONE;
 }
 
-void slot_end_sending(struct iscsi_session *session, struct slot *slot,
+void slot_complete_unsent(struct iscsi_session *session, struct slot *slot,
 		      struct iscsi_event *event)
 {
 	if (slot->bursts > 0)
-		bursts_withdraw(session, slot);
+		bursts_cancel(session, slot);
 	if (slot->ring_entries > 0)
-		ring_withdraw(session, slot);
+		ring_cancel_data_out(session, slot);
 	if (slot->ring_entries > 0)
 		defer(session, slot, event);
 	else
 		slot_release(session, slot);
 }
 
-static bool swept(const struct iscsi_session *session, const struct slot *slot)
+static bool is_aborted_by_reset(const struct iscsi_session *session, const struct slot *slot)
 {
 	const struct management *now = &session->managements.now;
 
@@ -79,20 +79,20 @@ static bool swept(const struct iscsi_session *session, const struct slot *slot)
 	}
 }
 
-static void next_swept(struct iscsi_session *session, struct iscsi_event *event)
+static void complete_next_aborted(struct iscsi_session *session, struct iscsi_event *event)
 {
 	struct sweep *sweep = &session->sweep;
 
 	while (sweep->swept < session->slots_used) {
 		struct slot *slot = &session->slots[session->slot_count - ++sweep->swept];
 
-		if (!swept(session, slot))
+		if (!is_aborted_by_reset(session, slot))
 			continue;
 		event->task = (struct iscsi_task_result){
 			.outcome = ISCSI_OUTCOME_ABORTED,
 			.function = (uint8_t)session->managements.now.function,
 		};
-		slot_end(session, slot, event);
+		slot_complete(session, slot, event);
 		if (event->kind != ISCSI_EVENT_NONE)
 			return;
 	}
@@ -112,7 +112,7 @@ void session_next_pending(struct iscsi_session *session, struct iscsi_event *eve
 		slot_release(session, deferred->slot);
 		deferred->slot = NULL;
 	} else if (session->sweep.active) {
-		next_swept(session, event);
+		complete_next_aborted(session, event);
 	}
 	session->pending = session->sweep.active || (deferred->slot && deferred->ready);
 }

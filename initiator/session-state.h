@@ -35,9 +35,9 @@
 
 #define SENSE_BYTES_MAX	   252 /* SPC-4, "Sense data": additional length 244 at most, plus 8 */
 #define KEPT_BYTES_MAX	   264 /* bytes saved from a non-Data-In segment; fits the sense data */
-#define MANAGEMENTS_QUEUED 8
-#define ANSWERS_QUEUED	   16 /* our limit: unsent replies to the target's pings */
-#define CONTROL_ENTRIES	   (ANSWERS_QUEUED + 8) /* + ping, logout, timed-out task management */
+#define MANAGEMENT_QUEUE_MAX 8
+#define PING_REPLIES_MAX	   16 /* our limit: unsent replies to the target's pings */
+#define CONTROL_ENTRIES	   (PING_REPLIES_MAX + 8) /* + ping, logout, timed-out task management */
 #define DATA_ENTRIES	   40 /* minimum ring capacity for Data-Out PDUs */
 
 /** A position in an iovec array. */
@@ -64,7 +64,7 @@ enum slot_flag {
 	SLOT_TIMED = 1 << 2,	   /* in the deadline list of its class */
 	SLOT_ABORT_QUEUED = 1 << 3, /* in session->managements.aborts */
 	SLOT_ABORTING = 1 << 4,	   /* its ABORT TASK is queued or sent */
-	SLOT_DAMAGED = 1 << 5,	   /* its read data had a digest error */
+	SLOT_DIGEST_ERROR = 1 << 5,	   /* its read data had a digest error */
 	SLOT_WAITS_R2T = 1 << 6,   /* a write that still needs an R2T */
 	SLOT_DEFERRED = 1 << 7,	   /* completed, but a PDU with its data is partly sent */
 	SLOT_READ = 1 << 8,
@@ -100,8 +100,8 @@ enum entry_kind {
 	ENTRY_COMMAND,
 	ENTRY_DATA,
 	ENTRY_CONTROL,
-	ENTRY_ANSWER, /* reply to a target's ping */
-	ENTRY_VOID,   /* skipped when sending */
+	ENTRY_PING_REPLY, /* reply to a target's ping */
+	ENTRY_CANCELLED,   /* skipped when sending */
 	ENTRY_KINDS,
 };
 
@@ -150,7 +150,7 @@ struct burst_queue {
 };
 
 enum input_phase {
-	INPUT_NOTHING, /* between PDUs */
+	INPUT_BETWEEN_PDUS, /* between PDUs */
 	INPUT_HEADER,
 	INPUT_AHS,
 	INPUT_HEADER_DIGEST,
@@ -201,7 +201,7 @@ struct numbers {
 };
 
 /** A ping, task management or logout request that expects a response. */
-struct own_request {
+struct control_pdu_request {
 	uint32_t itt;
 	bool out;   /* queued or sent, no response yet */
 	bool armed; /* deadline_ms is set */
@@ -218,9 +218,9 @@ struct management {
 };
 
 struct managements {
-	struct own_request request;
+	struct control_pdu_request request;
 	struct management now; /* current request; valid while request.out or sweep.active */
-	struct management queue[MANAGEMENTS_QUEUED];
+	struct management queue[MANAGEMENT_QUEUE_MAX];
 	uint32_t queued;
 	struct slot_list aborts;
 };
@@ -265,7 +265,7 @@ struct iscsi_session {
 	uint32_t slots_used; /* slots ever used, counted from the end of the array */
 	uint32_t outstanding;
 	uint32_t waiting_r2t; /* tasks with SLOT_WAITS_R2T */
-	uint64_t owed_bytes;
+	uint64_t pending_rx_bytes;
 	uint16_t free_slot;
 	uint32_t cdb_bytes_max;
 	uint32_t control_generation;
@@ -278,9 +278,9 @@ struct iscsi_session {
 	struct input input;
 	struct iscsi_session_timers timers;
 	struct silence silence;
-	struct own_request ping;
+	struct control_pdu_request ping;
 	bool ping_wanted;
-	struct own_request logout;
+	struct control_pdu_request logout;
 	struct managements managements;
 	struct sweep sweep;
 	struct deferred deferred;
@@ -294,7 +294,7 @@ void slot_insert_deadline(struct iscsi_session *session, struct slot_list *list,
 			  struct slot *slot);
 
 /** Slow path of slot_complete(), for a task that still has write data queued. */
-void slot_end_sending(struct iscsi_session *session, struct slot *slot,
+void slot_complete_unsent(struct iscsi_session *session, struct slot *slot,
 		      struct iscsi_event *event);
 
 /** Get the next sweep or deferred event. Sets the kind to ISCSI_EVENT_NONE if there is none. */
@@ -362,20 +362,20 @@ static inline struct slot *slot_find(const struct iscsi_session *session, uint32
 }
 
 /** Account for @bytes of read data that were stored in the task's buffers. */
-static inline void slot_placed(struct iscsi_session *session, struct slot *slot,
+static inline void slot_add_read_bytes(struct iscsi_session *session, struct slot *slot,
 			       uint32_t bytes)
 {
 	slot->transfer.done_bytes += bytes;
-	session->owed_bytes -= bytes;
+	session->pending_rx_bytes -= bytes;
 }
 
 static inline void slot_release(struct iscsi_session *session, struct slot *slot)
 {
 	const struct transfer *transfer = &slot->transfer;
 
-	session->owed_bytes -= session->agreed.answer_bytes;
+	session->pending_rx_bytes -= session->agreed.answer_bytes;
 	if (slot->flags & SLOT_READ)
-		session->owed_bytes -= transfer->expected_bytes - transfer->done_bytes;
+		session->pending_rx_bytes -= transfer->expected_bytes - transfer->done_bytes;
 	if (UNLIKELY(slot->flags & SLOT_WAITS_R2T))
 		session->waiting_r2t--;
 	slot->flags = 0;
@@ -389,7 +389,7 @@ static inline void slot_release(struct iscsi_session *session, struct slot *slot
  * frees the slot. If a PDU with the task's data is partly sent, the event is deferred instead and
  * its kind is set to ISCSI_EVENT_NONE.
  */
-static inline void slot_end(struct iscsi_session *session, struct slot *slot,
+static inline void slot_complete(struct iscsi_session *session, struct slot *slot,
 			    struct iscsi_event *event)
 {
 	event->kind = ISCSI_EVENT_TASK_DONE;
@@ -400,7 +400,7 @@ static inline void slot_end(struct iscsi_session *session, struct slot *slot,
 		slot_list_remove(session, &session->managements.aborts, slot);
 	slot->flags &= (uint16_t)~(SLOT_TIMED | SLOT_ABORT_QUEUED);
 	if (UNLIKELY(slot->bursts > 0 || slot->ring_entries > 0))
-		slot_end_sending(session, slot, event);
+		slot_complete_unsent(session, slot, event);
 	else
 		slot_release(session, slot);
 }
@@ -435,7 +435,7 @@ void ring_set_payload(struct iscsi_session *session, struct entry *entry, struct
 		      struct cursor cursor, uint32_t bytes);
 
 /** Cancel the task's Data-Out PDUs that have not been started. ->ring_entries is then 0 or 1. */
-void ring_withdraw(struct iscsi_session *session, struct slot *slot);
+void ring_cancel_data_out(struct iscsi_session *session, struct slot *slot);
 
 /* ---- session-data.c ---- */
 
@@ -450,21 +450,21 @@ void burst_append(struct iscsi_session *session, struct slot *slot, uint32_t ttt
 		  uint32_t bytes);
 
 /** Discard the task's write data that is not yet in the ring. */
-void bursts_withdraw(struct iscsi_session *session, struct slot *slot);
+void bursts_cancel(struct iscsi_session *session, struct slot *slot);
 
 /** Convert bursts to Data-Out entries while the ring has space. */
 void bursts_to_ring(struct iscsi_session *session);
 
 /* ---- session-control.c ---- */
 
-int session_answer_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
+int session_reply_to_ping(struct iscsi_session *session, const struct iscsi_nop_in *nop,
 			struct fault *fault);
 void session_send_ping(struct iscsi_session *session);
 /** Move the next queued task management request to the ring. None may be outstanding. */
 void session_start_management(struct iscsi_session *session);
 bool session_has_management(const struct iscsi_session *session);
 /** Handle the response to, or the timeout of, the outstanding task management request. */
-void session_end_management(struct iscsi_session *session, bool answered,
+void session_finish_management(struct iscsi_session *session, bool answered,
 			    enum iscsi_task_answer answer, struct iscsi_event *event);
 
 /* ---- session-answers.c ---- */
@@ -490,7 +490,7 @@ int session_on_header(struct iscsi_session *session, const uint8_t *bhs, struct 
 /** Process a complete PDU other than Data-In. */
 int session_on_pdu(struct iscsi_session *session, struct iscsi_event *event, struct fault *fault);
 /** Record in @fault why a Data-In is invalid. Always returns a negative errno. */
-int session_explain_data_in(const struct iscsi_session *session, const uint8_t *bhs,
+int session_data_in_error(const struct iscsi_session *session, const uint8_t *bhs,
 			    struct fault *fault);
 /** Fill in @event->task from a SCSI status and residual. Call slot_complete() afterwards. */
 int session_set_status(const struct slot *slot, uint8_t status,

@@ -4,7 +4,7 @@
 
 #include "session-state.h"
 
-static void note_awaiting(struct iscsi_session *session, uint64_t now_ms)
+static void update_awaiting(struct iscsi_session *session, uint64_t now_ms)
 {
 	struct silence *silence = &session->silence;
 	const bool awaiting = session->outstanding > 0 || session->ping.out ||
@@ -16,7 +16,7 @@ static void note_awaiting(struct iscsi_session *session, uint64_t now_ms)
 	silence->awaiting = awaiting;
 }
 
-static void note_silence(struct iscsi_session *session, uint64_t now_ms)
+static void update_activity(struct iscsi_session *session, uint64_t now_ms)
 {
 	struct silence *silence = &session->silence;
 
@@ -24,10 +24,10 @@ static void note_silence(struct iscsi_session *session, uint64_t now_ms)
 		silence->heard_ms = now_ms;
 	silence->known = true;
 	silence->heard = false;
-	note_awaiting(session, now_ms);
+	update_awaiting(session, now_ms);
 }
 
-static void arm(struct own_request *request, uint32_t timeout_ms, uint64_t now_ms)
+static void arm(struct control_pdu_request *request, uint32_t timeout_ms, uint64_t now_ms)
 {
 	if (!request->out || request->armed)
 		return;
@@ -61,7 +61,7 @@ static bool next_timeout(struct iscsi_session *session, uint64_t now_ms, struct 
  * Inactivity is measured from the last received byte, or from when the session began to wait for a
  * response if that is later.
  */
-static uint64_t silent_since(const struct silence *silence)
+static uint64_t inactive_since_ms(const struct silence *silence)
 {
 	if (silence->awaiting && silence->awaiting_ms > silence->heard_ms)
 		return silence->awaiting_ms;
@@ -78,15 +78,15 @@ static uint64_t ping_due_ms(const struct iscsi_session *session)
 	 */
 	if (session->silence.awaiting)
 		interval_ms = MIN_OF(interval_ms, timers->path_timeout_ms / 2);
-	return silent_since(&session->silence) + interval_ms;
+	return inactive_since_ms(&session->silence) + interval_ms;
 }
 
-static int check_silence(struct iscsi_session *session, uint64_t now_ms, struct fault *fault)
+static int check_inactivity(struct iscsi_session *session, uint64_t now_ms, struct fault *fault)
 {
 	const struct silence *silence = &session->silence;
 
 	if (silence->awaiting &&
-	    now_ms >= silent_since(silence) + session->timers.path_timeout_ms)
+	    now_ms >= inactive_since_ms(silence) + session->timers.path_timeout_ms)
 		return fault_set(fault, -ETIMEDOUT, "nothing received for %u ms",
 				 session->timers.path_timeout_ms);
 	if (now_ms >= ping_due_ms(session) && session->state == SESSION_ACTIVE)
@@ -109,7 +109,7 @@ static uint64_t next_deadline(const struct iscsi_session *session)
 		next_ms = MIN_OF(next_ms, session->logout.deadline_ms);
 	if (silence->awaiting)
 		next_ms = MIN_OF(next_ms,
-				 silent_since(silence) + session->timers.path_timeout_ms);
+				 inactive_since_ms(silence) + session->timers.path_timeout_ms);
 	if (!session->ping.out && !session->ping_wanted && session->state == SESSION_ACTIVE)
 		next_ms = MIN_OF(next_ms, ping_due_ms(session));
 	return next_ms;
@@ -118,7 +118,7 @@ static uint64_t next_deadline(const struct iscsi_session *session)
 static int tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_event *event,
 		struct fault *fault)
 {
-	struct own_request *management = &session->managements.request;
+	struct control_pdu_request *management = &session->managements.request;
 
 	arm(management, session->managements.now.timeout_ms, now_ms);
 	arm(&session->logout, session->timers.management_timeout_ms, now_ms);
@@ -128,11 +128,11 @@ static int tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_eve
 		return fault_set(fault, -ETIMEDOUT, "the logout was not answered for %u ms",
 				 session->timers.management_timeout_ms);
 	if (management->out && now_ms >= management->deadline_ms) {
-		session_end_management(session, false, ISCSI_TASK_ANSWER_REJECTED, event);
+		session_finish_management(session, false, ISCSI_TASK_ANSWER_REJECTED, event);
 		if (event->kind != ISCSI_EVENT_NONE)
 			return 0;
 	}
-	return check_silence(session, now_ms, fault);
+	return check_inactivity(session, now_ms, fault);
 }
 
 int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct iscsi_event *event,
@@ -148,13 +148,13 @@ int iscsi_session_tick(struct iscsi_session *session, uint64_t now_ms, struct is
 		if (event->kind != ISCSI_EVENT_NONE)
 			return 0;
 	}
-	note_silence(session, now_ms);
+	update_activity(session, now_ms);
 	result = tick(session, now_ms, event, fault);
 	if (result < 0) {
 		session->state = SESSION_FAILED;
 		return result;
 	}
-	note_awaiting(session, now_ms); /* the tick may have queued a ping */
+	update_awaiting(session, now_ms); /* the tick may have queued a ping */
 	session->silence.next_ms = next_deadline(session);
 	return 0;
 }

@@ -36,7 +36,7 @@ static int check_config(const struct iscsi_session_config *config,
 	return 0;
 }
 
-static void set_agreed(struct agreed *agreed, const struct iscsi_negotiated *negotiated)
+static void copy_negotiated(struct agreed *agreed, const struct iscsi_negotiated *negotiated)
 {
 	const struct iscsi_parameters *parameters = &negotiated->parameters;
 
@@ -133,7 +133,7 @@ int iscsi_session_new(const struct iscsi_session_config *config,
 	session->managements.aborts = (struct slot_list){ NO_SLOT, NO_SLOT };
 	for (size_t i = 0; i < ISCSI_TIMEOUT_CLASSES; i++)
 		session->deadlines[i] = (struct slot_list){ NO_SLOT, NO_SLOT };
-	set_agreed(&session->agreed, negotiated);
+	copy_negotiated(&session->agreed, negotiated);
 	session->agreed.plain = !session->agreed.header_digest && !session->agreed.data_digest;
 	session->ring.header_digest_bytes = session->agreed.answer_bytes - ISCSI_BHS_BYTES;
 	*out = session;
@@ -152,7 +152,7 @@ void iscsi_session_freep(struct iscsi_session **session)
 	*session = NULL;
 }
 
-void iscsi_session_retime(struct iscsi_session *session, const struct iscsi_session_timers *timers)
+void iscsi_session_set_timers(struct iscsi_session *session, const struct iscsi_session_timers *timers)
 {
 	assert(timers->path_timeout_ms >= 1 && timers->nop_interval_ms >= 1 &&
 	       timers->management_timeout_ms >= 1);
@@ -160,7 +160,7 @@ void iscsi_session_retime(struct iscsi_session *session, const struct iscsi_sess
 	session->silence.next_ms = 0;
 }
 
-static uint32_t window_room(const struct iscsi_session *session)
+static uint32_t command_window_space(const struct iscsi_session *session)
 {
 	const int32_t room = (int32_t)(session->numbers.max_cmd_sn + 1 - session->numbers.cmd_sn);
 
@@ -176,7 +176,7 @@ uint32_t iscsi_session_room(const struct iscsi_session *session)
 
 	if (session->state != SESSION_ACTIVE)
 		return 0;
-	return MIN_OF(slots, window_room(session));
+	return MIN_OF(slots, command_window_space(session));
 }
 
 uint32_t iscsi_session_outstanding(const struct iscsi_session *session)
@@ -189,10 +189,10 @@ uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session)
 	if (session->waiting_r2t > 0 || session->ping.out || session->logout.out ||
 	    session->managements.request.out || iscsi_session_wants_send(session))
 		return 0;
-	return session->owed_bytes;
+	return session->pending_rx_bytes;
 }
 
-static struct slot *take_slot(struct iscsi_session *session)
+static struct slot *alloc_slot(struct iscsi_session *session)
 {
 	struct slot *slot;
 
@@ -233,9 +233,9 @@ static void fill_slot(struct iscsi_session *session, struct slot *slot,
 		slot->buffers.iov = command->data;
 	}
 	session->outstanding++;
-	session->owed_bytes += session->agreed.answer_bytes;
+	session->pending_rx_bytes += session->agreed.answer_bytes;
 	if (command->direction == ISCSI_DIRECTION_READ)
-		session->owed_bytes += command->expected_bytes;
+		session->pending_rx_bytes += command->expected_bytes;
 	if (command->deadline_ms != 0)
 		slot_set_deadline(session, slot);
 }
@@ -319,9 +319,9 @@ int iscsi_session_submit(struct iscsi_session *session, const struct iscsi_comma
 	assert(command->timeout_class < ISCSI_TIMEOUT_CLASSES);
 	if (UNLIKELY(session->state != SESSION_ACTIVE))
 		return -ESHUTDOWN;
-	if (UNLIKELY(window_room(session) == 0))
+	if (UNLIKELY(command_window_space(session) == 0))
 		return -EAGAIN;
-	slot = take_slot(session);
+	slot = alloc_slot(session);
 	if (UNLIKELY(!slot))
 		return -EAGAIN;
 	slot->cmd_sn = session->numbers.cmd_sn++;

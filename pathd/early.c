@@ -17,23 +17,23 @@
 #include "state/store.h"
 #include "state/wish.h"
 
-#define FOLDER "/early"
-#define FOLDER_SIZE (CONFIG_PATH_MAX + sizeof(FOLDER))
+#define EARLY_DIR "/early"
+#define EARLY_DIR_SIZE (CONFIG_PATH_MAX + sizeof(EARLY_DIR))
 
-static const char *name_folder(const char *run_dir, char path[FOLDER_SIZE])
+static const char *early_dir_path(const char *run_dir, char path[EARLY_DIR_SIZE])
 {
-	snprintf(path, FOLDER_SIZE, "%s" FOLDER, run_dir);
+	snprintf(path, EARLY_DIR_SIZE, "%s" EARLY_DIR, run_dir);
 	return path;
 }
 
 int early_configure(struct config *config, struct fault *fault)
 {
 	struct config_daemon *daemon = &config->daemon;
-	char folder[FOLDER_SIZE];
+	char dir[EARLY_DIR_SIZE];
 
-	if (strlen(name_folder(daemon->run_dir, folder)) >= sizeof(daemon->state_dir))
-		return fault_set(fault, -ENAMETOOLONG, "%s: is too long", folder);
-	strcpy(daemon->state_dir, folder);
+	if (strlen(early_dir_path(daemon->run_dir, dir)) >= sizeof(daemon->state_dir))
+		return fault_set(fault, -ENAMETOOLONG, "%s: is too long", dir);
+	strcpy(daemon->state_dir, dir);
 	daemon->plane = CONFIG_PLANE_KERNEL;
 	daemon->adopt = CONFIG_ADOPT_OURS;
 	daemon->neighbours = false;
@@ -49,8 +49,8 @@ int early_configure(struct config *config, struct fault *fault)
 	/* The early-boot instance cannot know whether this node has been fenced. */
 	config->reservation.use = false;
 	config->reservation.ids_from = CONFIG_IDS_STATIC;
-	if (config->wishes)
-		wishes_keep_only(config->wishes, WISH_MAP);
+	if (config->config_objects)
+		config_objects_keep_only(config->config_objects, CONFIG_OBJECT_MAP);
 	return 0;
 }
 
@@ -71,9 +71,9 @@ int early_open_store(const char *state_dir, struct store **out, struct fault *fa
 
 bool early_has_state(const char *run_dir)
 {
-	char folder[FOLDER_SIZE];
+	char dir[EARLY_DIR_SIZE];
 
-	return access(name_folder(run_dir, folder), F_OK) == 0;
+	return access(early_dir_path(run_dir, dir), F_OK) == 0;
 }
 
 static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place)
@@ -81,22 +81,22 @@ static int remove_entry(const char *path, const struct stat *status, int kind, s
 	return remove(path);
 }
 
-int early_bequeath(const char *run_dir, struct store *store, const struct secret_key *key,
+int early_import_state(const char *run_dir, struct store *store, const struct secret_key *key,
 		   struct fault *fault)
 {
 	cleanup(secret_key_freep) struct secret_key *early_key = NULL;
-	char folder[FOLDER_SIZE], boot[DSM_RESERVATION_BOOT_SIZE];
+	char dir[EARLY_DIR_SIZE], boot[DSM_RESERVATION_BOOT_SIZE];
 	struct store *early_store = NULL;
 	int code;
 
 	machine_read_boot(boot, sizeof(boot));
-	if (secret_key_open(name_folder(run_dir, folder), &early_key, fault) < 0 ||
-	    early_open_store(folder, &early_store, fault) < 0)
+	if (secret_key_open(early_dir_path(run_dir, dir), &early_key, fault) < 0 ||
+	    early_open_store(dir, &early_store, fault) < 0)
 		return fault->code;
 	code = inherit_logins(&(struct inherit_side){ early_store, early_key },
 			      &(struct inherit_side){ store, key }, boot, fault);
 	store_close(early_store);
-	if (code == 0 && nftw(folder, remove_entry, 4, FTW_DEPTH | FTW_PHYS) < 0)
-		return fault_set(fault, -errno, "cannot remove %s: %s", folder, strerror(errno));
+	if (code == 0 && nftw(dir, remove_entry, 4, FTW_DEPTH | FTW_PHYS) < 0)
+		return fault_set(fault, -errno, "cannot remove %s: %s", dir, strerror(errno));
 	return code;
 }

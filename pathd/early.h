@@ -32,5 +32,5 @@ bool early_has_state(const char *run_dir);
  *
  * The early-boot instance must have exited. Blocks.
  */
-int early_bequeath(const char *run_dir, struct store *store, const struct secret_key *key,
+int early_import_state(const char *run_dir, struct store *store, const struct secret_key *key,
 		   struct fault *fault);

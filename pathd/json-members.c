@@ -33,7 +33,7 @@ void put_text_if(struct json_object *object, const char *name, const char *text)
 		put_text(object, name, text);
 }
 
-void put_word(struct json_object *object, const char *name, const char *word)
+void put_enum(struct json_object *object, const char *name, const char *word)
 {
 	char text[32];
 	size_t length = 0;

@@ -23,7 +23,7 @@ void put_text(struct json_object *object, const char *name, const char *text);
 void put_text_if(struct json_object *object, const char *name, const char *text);
 
 /** put_enum - add a keyword as a Varlink enum value: `-` becomes `_`. At most 31 bytes. */
-void put_word(struct json_object *object, const char *name, const char *word);
+void put_enum(struct json_object *object, const char *name, const char *word);
 
 /** put_number - add an integer member, clamped to INT64_MAX. */
 void put_number(struct json_object *object, const char *name, uint64_t number);

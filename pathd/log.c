@@ -23,11 +23,11 @@
 #define LINE_MAX_BYTES 1024
 #define DATAGRAM_MAX_BYTES 4096 /* our limit: a line and its fields */
 /* our limit: wait for a log file write; after one timeout, never wait again */
-#define PATIENCE_MS 20
+#define WRITER_WAIT_MS 20
 #ifndef JOURNAL_SOCKET
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 #endif
-#define LAST_WORDS_S 1  /* our limit: wait for the writer thread at exit */
+#define WRITER_EXIT_WAIT_S 1  /* our limit: wait for the writer thread at exit */
 
 /* The daemon's only global state, because standard error is global too. */
 static struct {
@@ -38,9 +38,9 @@ static struct {
 	atomic_int fd;    /* standard error, its reopened copy, or a pipe to the writer thread */
 	atomic_bool has_writer;
 	int written;      /* eventfd that the writer thread signals; valid if ->has_writer */
-	atomic_bool patient;
+	atomic_bool wait_for_writer;
 	pthread_t writer;
-} output = { .level = LOG_LEVEL_INFO, .fd = STDERR_FILENO, .socket = -1, .patient = true };
+} output = { .level = LOG_LEVEL_INFO, .fd = STDERR_FILENO, .socket = -1, .wait_for_writer = true };
 
 /* ---- non-blocking output: the reader may be waiting for a disk that is waiting for pathd ---- */
 
@@ -48,7 +48,7 @@ static struct {
  * Write without blocking. Returns false only if the write would block. Other errors are not counted
  * as dropped lines.
  */
-static bool put(int fd, const char *text, size_t length)
+static bool try_write(int fd, const char *text, size_t length)
 {
 	struct pollfd room = { .fd = fd, .events = POLLOUT };
 
@@ -66,7 +66,7 @@ void log_signal(const char *text)
 {
 	const int saved_errno = errno;
 
-	put(atomic_load(&output.fd), text, strlen(text));
+	try_write(atomic_load(&output.fd), text, strlen(text));
 	errno = saved_errno;
 }
 
@@ -75,7 +75,7 @@ void log_signal(const char *text)
  * affect every process that shares the open file description, so reopen standard error to get a
  * private one.
  */
-static bool open_anew(void)
+static bool reopen_stderr(void)
 {
 	const int fd = open("/proc/self/fd/2", O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 
@@ -140,10 +140,10 @@ static void await_writer(void)
 	struct pollfd written = { .fd = output.written, .events = POLLIN };
 	eventfd_t count;
 
-	if (!atomic_load_explicit(&output.patient, memory_order_relaxed))
+	if (!atomic_load_explicit(&output.wait_for_writer, memory_order_relaxed))
 		return;
-	if (poll(&written, 1, PATIENCE_MS) == 0)
-		atomic_store(&output.patient, false);
+	if (poll(&written, 1, WRITER_WAIT_MS) == 0)
+		atomic_store(&output.wait_for_writer, false);
 	else
 		eventfd_read(output.written, &count);
 }
@@ -162,7 +162,7 @@ void log_stop(void)
 	if (!atomic_exchange(&output.has_writer, false))
 		return;
 	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_sec += LAST_WORDS_S;
+	until.tv_sec += WRITER_EXIT_WAIT_S;
 	if (pthread_timedjoin_np(output.writer, NULL, &until) == 0)
 		close(output.written);
 }
@@ -194,16 +194,16 @@ void log_start(enum log_level level)
 	    S_ISSOCK(status.st_mode))
 		return;
 	/* Reopening can fail, because a non-root user may not open a pipe that root created. */
-	if (S_ISREG(status.st_mode) || !open_anew())
+	if (S_ISREG(status.st_mode) || !reopen_stderr())
 		start_writer();
 }
 
-bool log_shows(enum log_level level)
+bool log_is_enabled(enum log_level level)
 {
 	return (int)level <= atomic_load_explicit(&output.level, memory_order_relaxed);
 }
 
-static int begin(char line[LINE_MAX_BYTES], enum log_level level)
+static int format_prefix(char line[LINE_MAX_BYTES], enum log_level level)
 {
 	if (atomic_load_explicit(&output.journal, memory_order_relaxed))
 		return snprintf(line, LINE_MAX_BYTES, "<%d>", (int)level);
@@ -211,7 +211,7 @@ static int begin(char line[LINE_MAX_BYTES], enum log_level level)
 }
 
 /* Report the number of dropped lines, if any. Returns false if the output is still blocked. */
-static bool tell_lost(int fd)
+static bool report_dropped_lines(int fd)
 {
 	const unsigned int lost = atomic_exchange(&output.lost, 0);
 	char line[LINE_MAX_BYTES];
@@ -219,11 +219,11 @@ static bool tell_lost(int fd)
 
 	if (lost == 0)
 		return true;
-	length = begin(line, LOG_LEVEL_WARNING);
+	length = format_prefix(line, LOG_LEVEL_WARNING);
 	length += snprintf(line + length, sizeof(line) - (size_t)length,
 			   "%u line%s lost here: nobody took them\n", lost,
 			   lost == 1 ? " was" : "s were");
-	if (put(fd, line, (size_t)length))
+	if (try_write(fd, line, (size_t)length))
 		return true;
 	atomic_fetch_add(&output.lost, lost);
 	return false;
@@ -238,9 +238,9 @@ void log_line(enum log_level level, const char *format, ...)
 	int text_length;
 	int length;
 
-	if (!log_shows(level))
+	if (!log_is_enabled(level))
 		return;
-	length = begin(line, level);
+	length = format_prefix(line, level);
 	va_start(arguments, format);
 	text_length =
 		vsnprintf(line + length, sizeof(line) - (size_t)length - 1, format, arguments);
@@ -254,7 +254,7 @@ void log_line(enum log_level level, const char *format, ...)
 	utf8_clean(line + length);
 	length += (int)strlen(line + length);
 	line[length++] = '\n';
-	if (!tell_lost(fd) || !put(fd, line, (size_t)length))
+	if (!report_dropped_lines(fd) || !try_write(fd, line, (size_t)length))
 		atomic_fetch_add(&output.lost, 1);
 	else if (atomic_load_explicit(&output.has_writer, memory_order_relaxed))
 		await_writer();
@@ -311,7 +311,7 @@ void log_fields(enum log_level level, const struct log_field *fields, size_t cou
 {
 	const int saved_errno = errno;
 
-	if (log_shows(level) && !send_fields(level, fields, count, text))
+	if (log_is_enabled(level) && !send_fields(level, fields, count, text))
 		log_line(level, "%s", text);
 	errno = saved_errno;
 }

@@ -35,7 +35,7 @@ void log_stop(void);
 void log_signal(const char *text);
 
 /** Return whether @level is logged. For callers whose arguments are expensive to compute. */
-bool log_shows(enum log_level level);
+bool log_is_enabled(enum log_level level);
 
 /** An additional journal field. The name is in upper case and does not begin with `_`. */
 struct log_field {

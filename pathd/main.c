@@ -45,7 +45,7 @@
 struct daemon {
 	struct options options;
 	struct config *config;
-	struct fault mistake; /* configuration error tolerated at startup; code 0: none */
+	struct fault config_error; /* configuration error tolerated at startup; code 0: none */
 	char plane_reason[200];
 	char known_file[OPTIONS_PATH_SIZE];
 	struct system_maps system_maps;
@@ -58,18 +58,18 @@ struct daemon {
 	struct control *control;
 	struct socket_groups socket_groups;
 	struct notify notify;
-	bool ends_in_order; /* the main loop ran and exited without an error */
+	bool clean_shutdown; /* the main loop ran and exited without an error */
 };
 
-static void daemon_end(struct daemon *daemon)
+static void daemon_cleanup(struct daemon *daemon)
 {
 	pool_drain(daemon->pool); /* the completions still need the manager */
 	daemon->socket_groups.manager = NULL;
 	control_close(take(daemon->control));
 	manager_close(daemon->manager);
 	pool_free(daemon->pool, POOL_END_WAIT_MS);
-	if (daemon->ends_in_order && !daemon->options.early)
-		store_keep_last_copy(daemon->store);
+	if (daemon->clean_shutdown && !daemon->options.early)
+		store_backup_at_exit(daemon->store);
 	store_close(daemon->store);
 	secret_key_free(daemon->secret_key);
 	sd_event_unref(daemon->event);
@@ -88,7 +88,7 @@ static void raise_descriptor_limit(void)
 	}
 }
 
-static const struct plane_ops *say_plane(struct daemon *daemon, const struct plane_ops *plane,
+static const struct plane_ops *report_plane(struct daemon *daemon, const struct plane_ops *plane,
 					 const char *reason, const char *missing)
 {
 	snprintf(daemon->plane_reason, sizeof(daemon->plane_reason), "%s%s", reason, missing);
@@ -102,7 +102,7 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 	const char *missing;
 
 	if (plane == CONFIG_PLANE_ENGINE)
-		return say_plane(daemon, &plane_engine, "as configured", "");
+		return report_plane(daemon, &plane_engine, "as configured", "");
 	missing = plane_kernel_missing();
 	if (plane == CONFIG_PLANE_KERNEL && missing) {
 		fault_set(fault, -EOPNOTSUPP, "plane=kernel: %s; plane=engine needs none of it",
@@ -110,22 +110,22 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 		return NULL;
 	}
 	if (daemon->options.early)
-		return say_plane(daemon, &plane_kernel, "early, until pathd.service takes over: ",
+		return report_plane(daemon, &plane_kernel, "early, until pathd.service takes over: ",
 				 "nothing that is set now is kept");
 	if (plane == CONFIG_PLANE_KERNEL)
-		return say_plane(daemon, &plane_kernel, "as configured", "");
+		return report_plane(daemon, &plane_kernel, "as configured", "");
 	if (missing)
-		return say_plane(daemon, &plane_engine, "chosen because ", missing);
-	return say_plane(daemon, &plane_kernel, "chosen because the kernel has all it needs", "");
+		return report_plane(daemon, &plane_engine, "chosen because ", missing);
+	return report_plane(daemon, &plane_kernel, "chosen because the kernel has all it needs", "");
 }
 
-static void ask_neighbours(bool beside_multipathd, struct fault found[MANAGER_NEIGHBOURS])
+static void check_conflicts(bool beside_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
 {
-	_Static_assert(MANAGER_NEIGHBOURS == CONFLICT_NEIGHBOURS, "each has a place");
-	conflict_neighbours("", beside_multipathd, found);
+	_Static_assert(MANAGER_CONFLICTS_MAX == CONFLICT_SERVICES, "each has a place");
+	conflict_check_services("", beside_multipathd, found);
 }
 
-static int on_end_signal(sd_event_source *source, const struct signalfd_siginfo *info, void *owner)
+static int on_exit_signal(sd_event_source *source, const struct signalfd_siginfo *info, void *owner)
 {
 	return sd_event_exit(sd_event_source_get_event(source), 0);
 }
@@ -140,7 +140,7 @@ struct reload {
 	struct pool_job job;
 	struct daemon *daemon;
 	struct options options;
-	char kept_dir[OPTIONS_KEPT_SIZE];
+	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
 	struct config *config;
 	struct fault fault;
 	control_reloaded_fn done;
@@ -148,11 +148,11 @@ struct reload {
 };
 
 /* Save the files as a fallback for a later startup that finds an error in one of them. */
-static void keep_files(struct config *config, const char *kept_dir)
+static void backup_files(struct config *config, const char *backup_dir)
 {
 	struct fault fault = { 0 };
 
-	if (config_keep_files(config, kept_dir, &fault) < 0)
+	if (config_backup_files(config, backup_dir, &fault) < 0)
 		log_line(LOG_LEVEL_WARNING, "the configuration files are not kept: %s", fault.text);
 }
 
@@ -161,11 +161,11 @@ static void run_reload(struct pool_job *job)
 	struct reload *reload = container_of(job, struct reload, job);
 
 	if (options_load_config(&reload->options, &reload->config, &reload->fault) == 0 &&
-	    reload->config->wishes)
-		wishes_read_secrets(reload->config->wishes, reload->daemon->secret_key,
+	    reload->config->config_objects)
+		config_objects_read_secrets(reload->config->config_objects, reload->daemon->secret_key,
 				    reload->config->chap.exceptions, &reload->fault);
 	if (reload->fault.code == 0)
-		keep_files(reload->config, reload->kept_dir);
+		backup_files(reload->config, reload->backup_dir);
 }
 
 static void add_change(void *owner, const char *option)
@@ -177,7 +177,7 @@ static void add_change(void *owner, const char *option)
 		 length > 0 ? " " : "", option);
 }
 
-static void take_config(struct daemon *daemon, struct config *config, struct control_reloaded *outcome)
+static void apply_config(struct daemon *daemon, struct config *config, struct control_reloaded *outcome)
 {
 	cleanup(config_freep) struct config *old = daemon->config;
 
@@ -202,7 +202,7 @@ static void on_config_read(struct pool_job *job)
 		return;
 	reload->fault.cause = CAUSE_BAD_CONFIGURATION;
 	if (reload->fault.code == 0)
-		take_config(reload->daemon, reload->config, &outcome);
+		apply_config(reload->daemon, reload->config, &outcome);
 	manager_on_config(reload->daemon->manager, reload->fault.code < 0 ? &reload->fault : NULL,
 			  "the old configuration stays");
 	reload->done(reload->waiter, &outcome, reload->fault.code < 0 ? &reload->fault : NULL);
@@ -219,13 +219,13 @@ static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
 	}
 	reload->daemon = daemon;
 	reload->options = daemon->options;
-	options_kept_dir(daemon->config, reload->kept_dir);
+	options_backup_dir(daemon->config, reload->backup_dir);
 	reload->done = done;
 	reload->waiter = waiter;
 	reload->job = (struct pool_job){
 		.run = run_reload,
 		.done = on_config_read,
-		.lane = POOL_LANE_FILES,
+		.lane = POOL_QUEUE_FILES,
 	};
 	pool_submit(daemon->pool, &reload->job);
 }
@@ -250,7 +250,7 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome, co
 	else if (!fault)
 		log_line(LOG_LEVEL_INFO, "configuration reloaded");
 	if (!fault)
-		manager_fulfil(daemon->manager, &reply, NULL);
+		manager_apply_config(daemon->manager, &reply, NULL);
 	notify_state(&daemon->notify, "READY=1");
 }
 
@@ -276,9 +276,9 @@ static int watch_signals(struct daemon *daemon, struct fault *fault)
 	/* Block them before starting any thread, so that all threads inherit the mask. */
 	pthread_sigmask(SIG_BLOCK, &signals, NULL);
 	signal(SIGPIPE, SIG_IGN);
-	result = sd_event_add_signal(daemon->event, NULL, SIGTERM, on_end_signal, daemon);
+	result = sd_event_add_signal(daemon->event, NULL, SIGTERM, on_exit_signal, daemon);
 	if (result >= 0)
-		result = sd_event_add_signal(daemon->event, NULL, SIGINT, on_end_signal, daemon);
+		result = sd_event_add_signal(daemon->event, NULL, SIGINT, on_exit_signal, daemon);
 	if (result >= 0)
 		result = sd_event_add_signal(daemon->event, NULL, SIGHUP, on_reload_signal, daemon);
 	if (result < 0)
@@ -290,15 +290,15 @@ static int watch_signals(struct daemon *daemon, struct fault *fault)
  * A missing secret file must not prevent startup, because it may become available later. The
  * affected logins continue with their stored settings.
  */
-static void read_wished_secrets(struct daemon *daemon)
+static void read_declared_secrets(struct daemon *daemon)
 {
 	struct config *config = daemon->config;
 	struct fault fault = { 0 };
 
-	if (config->wishes &&
-	    wishes_read_secrets(config->wishes, daemon->secret_key, config->chap.exceptions, &fault) < 0 &&
-	    daemon->mistake.code == 0)
-		daemon->mistake = fault;
+	if (config->config_objects &&
+	    config_objects_read_secrets(config->config_objects, daemon->secret_key, config->chap.exceptions, &fault) < 0 &&
+	    daemon->config_error.code == 0)
+		daemon->config_error = fault;
 }
 
 static int lock_run_dir(struct daemon *daemon, enum run_lock_role role, struct fault *fault)
@@ -322,18 +322,18 @@ static int open_state(struct daemon *daemon, struct fault *fault)
  */
 static int take_over(struct daemon *daemon, struct fault *fault)
 {
-	struct fault lost = { 0 };
+	struct fault import_error = { 0 };
 
-	if (open_state(daemon, fault) < 0 || lock_run_dir(daemon, RUN_LOCK_HEIR, fault) < 0)
+	if (open_state(daemon, fault) < 0 || lock_run_dir(daemon, RUN_LOCK_SUCCESSOR, fault) < 0)
 		return fault->code;
 	/* Continue on error, for example with a full disk: the sessions still need a daemon. */
-	if (early_bequeath(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key, &lost) < 0)
+	if (early_import_state(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key, &import_error) < 0)
 		log_line(LOG_LEVEL_ERROR, "logins of the boot are not known: %s; sessions that are lost may not "
-			 "come back before the daemon is started again", lost.text);
+			 "come back before the daemon is started again", import_error.text);
 	return 0;
 }
 
-static int take_folders(struct daemon *daemon, const struct plane_ops *plane, struct fault *fault)
+static int open_directories(struct daemon *daemon, const struct plane_ops *plane, struct fault *fault)
 {
 	const char *run_dir = daemon->config->daemon.run_dir;
 	const bool early = daemon->options.early;
@@ -347,15 +347,15 @@ static int take_folders(struct daemon *daemon, const struct plane_ops *plane, st
 
 static void find_system_maps(struct daemon *daemon)
 {
-	const char *const folders[] = { "/", "/usr", daemon->config->daemon.state_dir };
+	const char *const dirs[] = { "/", "/usr", daemon->config->daemon.state_dir };
 
-	for (size_t i = 0; i < ARRAY_SIZE(folders); i++)
-		system_maps_add("", folders[i], &daemon->system_maps);
+	for (size_t i = 0; i < ARRAY_SIZE(dirs); i++)
+		system_maps_add("", dirs[i], &daemon->system_maps);
 }
 
 static int daemon_start(struct daemon *daemon, struct fault *fault)
 {
-	char kept_dir[OPTIONS_KEPT_SIZE];
+	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
 	const struct plane_ops *plane;
 	int result;
 
@@ -364,7 +364,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		return fault->code;
 	raise_descriptor_limit();
 	if (plane == &plane_kernel) {
-		stand_first();
+		realtime_enable();
 		find_system_maps(daemon);
 	}
 	result = sd_event_default(&daemon->event);
@@ -372,10 +372,10 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		return fault_set(fault, result, "cannot make the event loop: %s", strerror(-result));
 	if (watch_signals(daemon, fault) < 0 ||
 	    pool_new(daemon->event, POOL_THREADS, true, &daemon->pool, fault) < 0 ||
-	    take_folders(daemon, plane, fault) < 0)
+	    open_directories(daemon, plane, fault) < 0)
 		return fault->code;
 	store_attach(daemon->store, daemon->pool);
-	read_wished_secrets(daemon);
+	read_declared_secrets(daemon);
 
 	const struct manager_setup setup = {
 		.event = daemon->event,
@@ -386,23 +386,23 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.secret_key = daemon->secret_key,
 		.pool = daemon->pool,
 		.host_name_file = HOST_NAME_FILE,
-		.known_file = options_known_file(&daemon->options, daemon->known_file),
+		.known_file = options_boot_maps_file(&daemon->options, daemon->known_file),
 		.system_maps = &daemon->system_maps,
 		.early = daemon->options.early,
-		.ask_ids = corosync_read_ids,
-		.ask_neighbours = ask_neighbours,
+		.read_cluster_ids = corosync_read_ids,
+		.check_conflicts = check_conflicts,
 	};
 
 	if (manager_open(&setup, &daemon->manager, fault) < 0 ||
 	    control_open(daemon->event, daemon->manager, daemon->config, &daemon->control, fault) < 0)
 		return fault->code;
-	if (daemon->mistake.code < 0)
-		manager_on_config(daemon->manager, &daemon->mistake, "what was right last counts");
+	if (daemon->config_error.code < 0)
+		manager_on_config(daemon->manager, &daemon->config_error, "what was right last counts");
 	else
-		keep_files(daemon->config, options_kept_dir(daemon->config, kept_dir));
+		backup_files(daemon->config, options_backup_dir(daemon->config, backup_dir));
 	control_on_reload(daemon->control, start_reload, daemon);
 	daemon->socket_groups = (struct socket_groups){ daemon->manager, daemon->control };
-	return socket_groups_give(&daemon->socket_groups, daemon->pool, daemon->config, fault);
+	return socket_groups_apply(&daemon->socket_groups, daemon->pool, daemon->config, fault);
 }
 
 /* Run the main event loop until SIGTERM or SIGINT. */
@@ -411,18 +411,18 @@ static int run_loop(struct daemon *daemon)
 	int result = 0;
 
 	while (result >= 0 && sd_event_get_state(daemon->event) != SD_EVENT_FINISHED) {
-		result = sd_event_run(daemon->event, notify_turn(&daemon->notify));
-		stand_again();
+		result = sd_event_run(daemon->event, notify_tick(&daemon->notify));
+		realtime_restore();
 		sched_yield(); /* let other real-time threads of the same priority run */
 	}
 	return result;
 }
 
-static void tell_way_out(const struct config *config)
+static void log_restore_hint(const struct config *config)
 {
 	char hint[200];
 
-	store_copy_hint(config->daemon.state_dir, hint, sizeof(hint));
+	store_restore_hint(config->daemon.state_dir, hint, sizeof(hint));
 	log_line(LOG_LEVEL_ERROR, "%s", hint);
 }
 
@@ -433,7 +433,7 @@ static int run(const struct options *options)
 	int result;
 
 	if (options_load_config(options, &daemon.config, &fault) < 0 &&
-	    options_load_kept(options, &daemon.config, &daemon.mistake, &fault) < 0) {
+	    options_load_fallback(options, &daemon.config, &daemon.config_error, &fault) < 0) {
 		fprintf(stderr, "pathd: %s\n", fault.text);
 		return EXIT_FAILURE;
 	}
@@ -442,17 +442,17 @@ static int run(const struct options *options)
 		log_line(LOG_LEVEL_ERROR, "%s", fault.text);
 		/* Only for a corrupt database or row. The backup does not include secret.key. */
 		if (fault.code == -EUCLEAN && (!daemon.store || daemon.secret_key))
-			tell_way_out(daemon.config);
-		daemon_end(&daemon);
+			log_restore_hint(daemon.config);
+		daemon_cleanup(&daemon);
 		return EXIT_FAILURE;
 	}
 	log_line(LOG_LEVEL_INFO, "pathd " PATHD_VERSION " is ready in %s", daemon.config->daemon.run_dir);
 	notify_start(&daemon.notify);
 	notify_state(&daemon.notify, "READY=1");
 	result = run_loop(&daemon);
-	daemon.ends_in_order = result >= 0;
+	daemon.clean_shutdown = result >= 0;
 	notify_state(&daemon.notify, "STOPPING=1");
-	daemon_end(&daemon);
+	daemon_cleanup(&daemon);
 	return result < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 

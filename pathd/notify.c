@@ -14,13 +14,13 @@
 
 #include "base/cleanup.h"
 
-#define AGAIN_US 100000 /* our limit: delay before a state is resent */
+#define RETRY_US 100000 /* our limit: delay before a state is resent */
 
-static void attach(struct msghdr *message, void *room, size_t size, int fd)
+static void attach_fd(struct msghdr *message, void *control, size_t size, int fd)
 {
 	struct cmsghdr *header;
 
-	message->msg_control = room;
+	message->msg_control = control;
 	message->msg_controllen = size;
 	header = CMSG_FIRSTHDR(message);
 	header->cmsg_level = SOL_SOCKET;
@@ -29,11 +29,11 @@ static void attach(struct msghdr *message, void *room, size_t size, int fd)
 	memcpy(CMSG_DATA(header), &fd, sizeof(fd));
 }
 
-int notify_send(const char *text, int fd, unsigned int patience_ms)
+int notify_send(const char *text, int fd, unsigned int timeout_ms)
 {
-	const struct timeval patience = { patience_ms / 1000, patience_ms % 1000 * 1000 };
+	const struct timeval timeout = { timeout_ms / 1000, timeout_ms % 1000 * 1000 };
 	const char *path = getenv("NOTIFY_SOCKET");
-	_Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(fd))] = { 0 };
+	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = { 0 };
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	struct iovec data = { (char *)text, strlen(text) };
 	struct msghdr message = { .msg_name = &address, .msg_iov = &data, .msg_iovlen = 1 };
@@ -48,11 +48,11 @@ int notify_send(const char *text, int fd, unsigned int patience_ms)
 	if (path[0] == '@')
 		address.sun_path[0] = '\0'; /* abstract socket address */
 	if (fd >= 0)
-		attach(&message, room, sizeof(room), fd);
+		attach_fd(&message, control, sizeof(control), fd);
 	socket_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (socket_fd < 0 || setsockopt(socket_fd, SOL_SOCKET, SO_SNDTIMEO, &patience,
-					sizeof(patience)) < 0 ||
-	    sendmsg(socket_fd, &message, MSG_NOSIGNAL | (patience_ms == 0 ? MSG_DONTWAIT : 0)) < 0)
+	if (socket_fd < 0 || setsockopt(socket_fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
+					sizeof(timeout)) < 0 ||
+	    sendmsg(socket_fd, &message, MSG_NOSIGNAL | (timeout_ms == 0 ? MSG_DONTWAIT : 0)) < 0)
 		return -errno;
 	return 0;
 }
@@ -74,7 +74,7 @@ void notify_start(struct notify *notify)
 	 * sends.
 	 */
 	if (sd_watchdog_enabled(false, &limit_us) > 0)
-		notify->beat_us = limit_us / 4;
+		notify->watchdog_period_us = limit_us / 4;
 }
 
 void notify_state(struct notify *notify, const char *state)
@@ -82,17 +82,17 @@ void notify_state(struct notify *notify, const char *state)
 	notify->state = notify_send(state, -1, 0) == -EAGAIN ? state : NULL;
 }
 
-uint64_t notify_turn(struct notify *notify)
+uint64_t notify_tick(struct notify *notify)
 {
 	const uint64_t now = now_us();
 
 	if (notify->state)
 		notify_state(notify, notify->state);
-	if (notify->beat_us != 0 && now >= notify->beaten_us + notify->beat_us) {
+	if (notify->watchdog_period_us != 0 && now >= notify->watchdog_sent_us + notify->watchdog_period_us) {
 		notify_send("WATCHDOG=1", -1, 0);
-		notify->beaten_us = now;
+		notify->watchdog_sent_us = now;
 	}
 	if (notify->state)
-		return AGAIN_US;
-	return notify->beat_us != 0 ? notify->beat_us : UINT64_MAX;
+		return RETRY_US;
+	return notify->watchdog_period_us != 0 ? notify->watchdog_period_us : UINT64_MAX;
 }

@@ -16,13 +16,13 @@
  * Returns 0, also if NOTIFY_SOCKET is not set, or a negative errno. -EAGAIN means that the message
  * was not accepted in time.
  */
-int notify_send(const char *text, int fd, unsigned int patience_ms);
+int notify_send(const char *text, int fd, unsigned int timeout_ms);
 
 /** Notification state of the main loop. */
 struct notify {
 	const char *state; /* state that is still to be sent; NULL: none */
-	uint64_t beat_us;  /* keep-alive period; 0: the watchdog is disabled */
-	uint64_t beaten_us;
+	uint64_t watchdog_period_us;  /* keep-alive period; 0: the watchdog is disabled */
+	uint64_t watchdog_sent_us;
 };
 
 /** notify_start - enable watchdog keep-alives in notify_tick(). @notify must be zeroed. */
@@ -39,4 +39,4 @@ void notify_state(struct notify *notify, const char *state);
  *
  * Returns how long the loop may sleep, in microseconds.
  */
-uint64_t notify_turn(struct notify *notify);
+uint64_t notify_tick(struct notify *notify);

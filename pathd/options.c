@@ -124,7 +124,7 @@ static int copy_directory(const char *what, const char *from, char *to, struct f
 }
 
 /* Validate a command-line value with the same option table as the files. */
-static int check_word(const char *key, const char *value, struct config **out, struct fault *fault)
+static int parse_daemon_option(const char *key, const char *value, struct config **out, struct fault *fault)
 {
 	char text[128];
 
@@ -144,49 +144,49 @@ static int apply_options(const struct options *options, struct config *config, s
 	    copy_directory("--state-dir", options->state_dir, config->daemon.state_dir, fault) < 0)
 		return fault->code;
 	if (options->plane) {
-		cleanup(config_freep) struct config *word = NULL;
+		cleanup(config_freep) struct config *parsed = NULL;
 
-		if (check_word("plane", options->plane, &word, fault) < 0)
+		if (parse_daemon_option("plane", options->plane, &parsed, fault) < 0)
 			return fault->code;
-		config->daemon.plane = word->daemon.plane;
+		config->daemon.plane = parsed->daemon.plane;
 	}
 	if (options->log_level) {
-		cleanup(config_freep) struct config *word = NULL;
+		cleanup(config_freep) struct config *parsed = NULL;
 
-		if (check_word("log-level", options->log_level, &word, fault) < 0)
+		if (parse_daemon_option("log-level", options->log_level, &parsed, fault) < 0)
 			return fault->code;
-		config->daemon.log_level = word->daemon.log_level;
+		config->daemon.log_level = parsed->daemon.log_level;
 	}
 	return options->early ? early_configure(config, fault) : 0;
 }
 
 /* Locations of the configuration files. */
-struct places {
+struct locations {
 	const char *file;
 	char dropins[OPTIONS_PATH_SIZE];
 };
 
 /* Return the path of @name in the directory of the configuration file @file. */
-static const char *name_beside(const char *file, const char *name, char path[OPTIONS_PATH_SIZE])
+static const char *sibling_path(const char *file, const char *name, char path[OPTIONS_PATH_SIZE])
 {
-	char folder[PATH_MAX];
+	char dir[PATH_MAX];
 
-	snprintf(folder, sizeof(folder), "%s", file);
-	snprintf(path, OPTIONS_PATH_SIZE, "%s/%s", dirname(folder), name);
+	snprintf(dir, sizeof(dir), "%s", file);
+	snprintf(path, OPTIONS_PATH_SIZE, "%s/%s", dirname(dir), name);
 	return path;
 }
 
-const char *options_known_file(const struct options *options, char path[OPTIONS_PATH_SIZE])
+const char *options_boot_maps_file(const struct options *options, char path[OPTIONS_PATH_SIZE])
 {
-	return name_beside(options->config ? options->config : DEFAULT_CONFIG, "known-maps", path);
+	return sibling_path(options->config ? options->config : DEFAULT_CONFIG, "known-maps", path);
 }
 
-static int find_places(const struct options *options, struct places *out, struct fault *fault)
+static int find_locations(const struct options *options, struct locations *out, struct fault *fault)
 {
 	out->file = options->config ? options->config : DEFAULT_CONFIG;
 	if (strlen(out->file) >= PATH_MAX)
 		return fault_set(fault, -ENAMETOOLONG, "--config: the name is too long");
-	name_beside(out->file, "conf.d", out->dropins);
+	sibling_path(out->file, "conf.d", out->dropins);
 	return 0;
 }
 
@@ -204,30 +204,30 @@ static int load(const struct options *options, const char *file, const char *dro
 
 int options_load_config(const struct options *options, struct config **out, struct fault *fault)
 {
-	struct places places;
+	struct locations locations;
 
-	if (find_places(options, &places, fault) < 0)
+	if (find_locations(options, &locations, fault) < 0)
 		return fault->code;
-	return load(options, places.file, places.dropins, out, fault);
+	return load(options, locations.file, locations.dropins, out, fault);
 }
 
-const char *options_kept_dir(const struct config *config, char path[OPTIONS_KEPT_SIZE])
+const char *options_backup_dir(const struct config *config, char path[OPTIONS_BACKUP_DIR_SIZE])
 {
-	snprintf(path, OPTIONS_KEPT_SIZE, "%s/conf.d", config->daemon.state_dir);
+	snprintf(path, OPTIONS_BACKUP_DIR_SIZE, "%s/conf.d", config->daemon.state_dir);
 	return path;
 }
 
-int options_load_kept(const struct options *options, struct config **out, struct fault *mistake,
+int options_load_fallback(const struct options *options, struct config **out, struct fault *first_error,
 		      struct fault *fault)
 {
 	cleanup(config_freep) struct config *config = NULL;
 	cleanup(config_freep) struct config *base = NULL; /* pathd.conf alone, for state-dir */
-	char kept_dir[OPTIONS_KEPT_SIZE];
-	struct places places;
+	char backup_dir[OPTIONS_BACKUP_DIR_SIZE];
+	struct locations locations;
 
-	if (find_places(options, &places, fault) < 0 || load(options, places.file, NULL, &base, fault) < 0 ||
-	    config_load_kept(places.file, options->config != NULL, places.dropins,
-			     options_kept_dir(base, kept_dir), &config, mistake, fault) < 0 ||
+	if (find_locations(options, &locations, fault) < 0 || load(options, locations.file, NULL, &base, fault) < 0 ||
+	    config_load_fallback(locations.file, options->config != NULL, locations.dropins,
+			     options_backup_dir(base, backup_dir), &config, first_error, fault) < 0 ||
 	    apply_options(options, config, fault) < 0)
 		return fault->code;
 	*out = take(config);

@@ -17,10 +17,10 @@
 
 #define PATH_SIZE (CONFIG_PATH_MAX + 16)
 #define EARLY_FORMAT "early %d\n" /* lock file contents while an early-boot instance holds it */
-#define LOOK_AGAIN_US 2000 /* short, because no failed path recovers during the handover */
-#define LOOKS_MAX 30000
+#define LOCK_RETRY_US 2000 /* short, because no failed path recovers during the handover */
+#define LOCK_RETRIES_MAX 30000
 
-static const char *name_file(const char *run_dir, const char *name, char path[PATH_SIZE])
+static const char *run_file_path(const char *run_dir, const char *name, char path[PATH_SIZE])
 {
 	snprintf(path, PATH_SIZE, "%s/%s", run_dir, name);
 	return path;
@@ -31,7 +31,7 @@ static int try_lock(int fd)
 	return flock(fd, LOCK_EX | LOCK_NB) < 0 ? -errno : 0;
 }
 
-static int end_early(int fd)
+static int stop_early_instance(int fd)
 {
 	char text[32] = "";
 	int code = -EWOULDBLOCK;
@@ -40,8 +40,8 @@ static int end_early(int fd)
 	if (pread(fd, text, sizeof(text) - 1, 0) <= 0 || sscanf(text, EARLY_FORMAT, &pid) != 1 || pid <= 1)
 		return code;
 	kill(pid, SIGTERM);
-	for (unsigned int i = 0; i < LOOKS_MAX && (code = try_lock(fd)) == -EWOULDBLOCK; i++)
-		usleep(LOOK_AGAIN_US);
+	for (unsigned int i = 0; i < LOCK_RETRIES_MAX && (code = try_lock(fd)) == -EWOULDBLOCK; i++)
+		usleep(LOCK_RETRY_US);
 	return code;
 }
 
@@ -49,12 +49,12 @@ static int end_early(int fd)
  * Refuse to start an early-boot instance after a regular daemon has run. It ignores reservations,
  * so it would enable maps that the regular daemon has blocked.
  */
-static int keep_order(const char *run_dir, enum run_lock_role role, struct fault *fault)
+static int check_start_order(const char *run_dir, enum run_lock_role role, struct fault *fault)
 {
 	cleanup(closep) int fd = -1;
 	char path[PATH_SIZE];
 
-	name_file(run_dir, "has-run", path); /* pathd-early.service also checks this file */
+	run_file_path(run_dir, "has-run", path); /* pathd-early.service also checks this file */
 	if (role == RUN_LOCK_EARLY && access(path, F_OK) == 0)
 		return fault_set(fault, -EALREADY, "--early: it is too late, pathd has run since the boot");
 	if (role == RUN_LOCK_EARLY)
@@ -71,15 +71,15 @@ int run_lock_take(const char *run_dir, enum run_lock_role role, struct fault *fa
 
 	if (mkdir(run_dir, 0755) < 0 && errno != EEXIST)
 		return fault_set(fault, -errno, "cannot make %s: %s", run_dir, strerror(errno));
-	fd = open(name_file(run_dir, "pathd.lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	fd = open(run_file_path(run_dir, "pathd.lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return fault_set(fault, -errno, "cannot open %s: %s", path, strerror(errno));
 	code = try_lock(fd);
-	if (code == -EWOULDBLOCK && role == RUN_LOCK_HEIR)
-		code = end_early(fd);
+	if (code == -EWOULDBLOCK && role == RUN_LOCK_SUCCESSOR)
+		code = stop_early_instance(fd);
 	if (code == -EWOULDBLOCK)
 		return fault_set(fault, -EBUSY, "another pathd runs on %s", run_dir);
-	if (code == 0 && keep_order(run_dir, role, fault) < 0)
+	if (code == 0 && check_start_order(run_dir, role, fault) < 0)
 		return fault->code;
 	if (code == 0 && (ftruncate(fd, 0) < 0 ||
 			  (role == RUN_LOCK_EARLY && dprintf(fd, EARLY_FORMAT, getpid()) < 0)))

@@ -14,7 +14,7 @@
 
 #define WAIT_MS 1000 /* our limit: a healthy name service responds within this time */
 
-static void give_control(void *owner, const char *name, int code, uint32_t gid)
+static void set_control_group(void *owner, const char *name, int code, uint32_t gid)
 {
 	const struct socket_groups *groups = owner;
 
@@ -31,7 +31,7 @@ static void give_control(void *owner, const char *name, int code, uint32_t gid)
 			 name, strerror(-code));
 }
 
-static int give_maps(const struct socket_groups *groups, const char *name, int code, uint32_t gid,
+static int set_nbd_group(const struct socket_groups *groups, const char *name, int code, uint32_t gid,
 		     struct fault *fault)
 {
 	if (code == 0)
@@ -42,41 +42,41 @@ static int give_maps(const struct socket_groups *groups, const char *name, int c
 			 strerror(-code));
 }
 
-static void give_maps_later(void *owner, const char *name, int code, uint32_t gid)
+static void on_late_nbd_group(void *owner, const char *name, int code, uint32_t gid)
 {
 	const struct socket_groups *groups = owner;
 	struct fault fault = { 0 };
 
-	if (groups->manager && give_maps(groups, name, code, gid, &fault) < 0)
+	if (groups->manager && set_nbd_group(groups, name, code, gid, &fault) < 0)
 		log_line(LOG_LEVEL_ERROR, "%s%s", fault.text,
 			 code < 0 ? "; sockets of maps stay as they are" : "");
 }
 
-static void tell_wait(const char *option, const char *name)
+static void log_slow_lookup(const char *option, const char *name)
 {
 	log_line(LOG_LEVEL_WARNING,
 		 "%s=%s: the name service does not answer; until it does only root may use these sockets",
 		 option, name);
 }
 
-int socket_groups_give(struct socket_groups *groups, struct pool *pool, const struct config *config,
+int socket_groups_apply(struct socket_groups *groups, struct pool *pool, const struct config *config,
 		       struct fault *fault)
 {
 	const char *name = config->daemon.control_group;
 	uint32_t gid = 0;
 	int code;
 
-	code = name[0] ? group_find(pool, name, WAIT_MS, &gid, give_control, groups) : 0;
+	code = name[0] ? group_find(pool, name, WAIT_MS, &gid, set_control_group, groups) : 0;
 	if (code == -EINPROGRESS)
-		tell_wait("control-group", name);
+		log_slow_lookup("control-group", name);
 	else if (name[0])
-		give_control(groups, name, code, gid);
+		set_control_group(groups, name, code, gid);
 	name = config->nbd.socket_group;
 	if (!name[0])
 		return 0;
-	code = group_find(pool, name, WAIT_MS, &gid, give_maps_later, groups);
+	code = group_find(pool, name, WAIT_MS, &gid, on_late_nbd_group, groups);
 	if (code != -EINPROGRESS)
-		return give_maps(groups, name, code, gid, fault);
-	tell_wait("socket-group", name);
+		return set_nbd_group(groups, name, code, gid, fault);
+	log_slow_lookup("socket-group", name);
 	return 0;
 }

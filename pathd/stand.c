@@ -20,28 +20,28 @@
 #include "log.h"
 
 #define NICE (-20)
-#define RESTLESS_S 5 /* our limit: no failover needs this much CPU time without sleeping */
+#define RT_CPU_LIMIT_S 5 /* our limit: no failover needs this much CPU time without sleeping */
 
 /*
  * Return false for indirect dependencies that pathd never calls. Its libraries need them only for
  * journal files, security labels and SQL math functions.
  */
-static bool is_called(const char *object)
+static bool is_used_library(const char *object)
 {
-	static const char *const idle[] = {
+	static const char *const unused[] = {
 		"/libgcrypt.", "/libgpg-error.", "/liblz4.",    "/liblzma.",
 		"/libm.",      "/libpcre2-8.",   "/libzstd.",
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(idle); i++)
-		if (strstr(object, idle[i]))
+	for (size_t i = 0; i < ARRAY_SIZE(unused); i++)
+		if (strstr(object, unused[i]))
 			return false;
 	return true;
 }
 
 static int lock_object(struct dl_phdr_info *object, size_t size, void *owner)
 {
-	if (!is_called(object->dlpi_name))
+	if (!is_used_library(object->dlpi_name))
 		return 0;
 	for (size_t i = 0; i < object->dlpi_phnum; i++) {
 		const ElfW(Phdr) *part = &object->dlpi_phdr[i];
@@ -69,10 +69,10 @@ static int lock_memory(void)
 }
 
 /* Per-thread state, through which the signal handler informs realtime_restore(). */
-static _Thread_local volatile sig_atomic_t restless;
-static _Thread_local volatile long rests_before;
+static _Thread_local volatile sig_atomic_t demoted;
+static _Thread_local volatile long switches_at_demotion;
 
-static long count_rests(void)
+static long count_voluntary_switches(void)
 {
 	struct rusage usage = { 0 };
 
@@ -81,73 +81,73 @@ static long count_rests(void)
 }
 
 /* SIGXCPU handler. The kernel sends the signal to the thread that exceeded RLIMIT_RTTIME. */
-static void on_restless(int signal)
+static void on_rt_limit(int signal)
 {
 	const struct sched_param last = { .sched_priority = 0 };
 	const int saved_errno = errno;
 
 	sched_setscheduler(0, SCHED_OTHER, &last);
 	setpriority(PRIO_PROCESS, 0, NICE);
-	rests_before = count_rests();
-	restless = true;
+	switches_at_demotion = count_voluntary_switches();
+	demoted = true;
 	log_signal("pathd: a thread does not rest: it leaves real time\n");
 	errno = saved_errno;
 }
 
 /* Switch @thread (0: the calling thread) to SCHED_RR. Returns 0 or a negative errno. */
-static int put_in_real_time(pid_t thread, int priority)
+static int set_realtime_priority(pid_t thread, int priority)
 {
-	const struct sched_param rank = { .sched_priority = priority };
+	const struct sched_param param = { .sched_priority = priority };
 
-	return sched_setscheduler(thread, SCHED_RR, &rank) < 0 ? -errno : 0;
+	return sched_setscheduler(thread, SCHED_RR, &param) < 0 ? -errno : 0;
 }
 
 /* Set RLIMIT_RTTIME, so that a bug in pathd can load a CPU but cannot starve other processes. */
-static int run_in_real_time(void)
+static int enter_realtime(void)
 {
-	const struct sigaction action = { .sa_handler = on_restless, .sa_flags = SA_RESTART };
-	const struct rlimit limit = { RESTLESS_S * 1000000, RLIM_INFINITY };
+	const struct sigaction action = { .sa_handler = on_rt_limit, .sa_flags = SA_RESTART };
+	const struct rlimit limit = { RT_CPU_LIMIT_S * 1000000, RLIM_INFINITY };
 
 	if (sigaction(SIGXCPU, &action, NULL) < 0 || setrlimit(RLIMIT_RTTIME, &limit) < 0)
 		return -errno;
-	return put_in_real_time(0, LOOP_PRIORITY);
+	return set_realtime_priority(0, LOOP_PRIORITY);
 }
 
 /*
  * A thread inherits the scheduling policy of its creator. Move threads that were created without
  * SCHED_RR to the background real-time priority.
  */
-static void lift_others(void)
+static void promote_other_threads(void)
 {
 	const struct dirent *task;
 	DIR *tasks = opendir("/proc/self/task");
 
 	while (tasks && (task = readdir(tasks)))
 		if (task->d_name[0] != '.' && sched_getscheduler(atoi(task->d_name)) != SCHED_RR)
-			put_in_real_time(atoi(task->d_name), BACKGROUND_PRIORITY);
+			set_realtime_priority(atoi(task->d_name), BACKGROUND_PRIORITY);
 	if (tasks)
 		closedir(tasks);
 }
 
-void stand_again(void)
+void realtime_restore(void)
 {
-	if (!restless || count_rests() == rests_before)
+	if (!demoted || count_voluntary_switches() == switches_at_demotion)
 		return;
-	restless = false;
+	demoted = false;
 	/* This also resets RLIMIT_RTTIME, which the kernel raised when it sent SIGXCPU. */
-	run_in_real_time();
-	lift_others();
+	enter_realtime();
+	promote_other_threads();
 }
 
-void stand_first(void)
+void realtime_enable(void)
 {
 	int result;
 
 	/* CPU load on the host must not delay a failover. */
-	if (run_in_real_time() < 0)
+	if (enter_realtime() < 0)
 		setpriority(PRIO_PROCESS, 0, NICE);
 	else
-		lift_others(); /* the log writer thread */
+		promote_other_threads(); /* the log writer thread */
 	/* pathd must not page from a disk that is waiting for pathd. */
 	result = lock_memory();
 	if (result < 0)

@@ -10,9 +10,9 @@
  * host does not permit a setting, as in some containers, the daemon runs without it, and logs that
  * for the two memory settings.
  */
-void stand_first(void);
+void realtime_enable(void);
 
 /**
  * realtime_restore - return this thread to SCHED_RR if it was demoted and has slept since. Cheap.
  */
-void stand_again(void);
+void realtime_restore(void);

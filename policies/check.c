@@ -116,7 +116,7 @@ static int check_subset(const struct request *request, struct fault *fault)
 }
 
 /* The other policies do not distinguish roles, so a role must match the path's ALUA state. */
-static int check_alike(const struct request *request, struct fault *fault)
+static int check_roles_match_alua(const struct request *request, struct fault *fault)
 {
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);
 
@@ -158,6 +158,6 @@ int policy_check(const struct policy_ops *policy, const struct policy_path *path
 	if (result == 0 && (policy == &policy_failover || policy == &policy_round_robin_subset))
 		return check_subset(&request, fault);
 	if (result == 0)
-		result = check_alike(&request, fault);
+		result = check_roles_match_alua(&request, fault);
 	return result;
 }

@@ -31,7 +31,7 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 	size_t order[POLICY_PATHS_MAX];
 	uint32_t next = 0;
 
-	grouping_stand_in_order(paths, count, order);
+	grouping_failover_order(paths, count, order);
 	for (unsigned int wanted = 0; wanted <= 3; wanted++) {
 		for (size_t i = 0; i < count; i++) {
 			if (rank(&paths[order[i]], failback) != wanted)

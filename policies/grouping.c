@@ -16,31 +16,31 @@ bool grouping_asymmetric(const struct policy_path *paths, size_t count)
 /*
  * Return true if @a goes before @b in the failover order. @a is the later one in the map's order.
  */
-static bool stands_in_before(const struct policy_path *a, const struct policy_path *b)
+static bool fails_over_before(const struct policy_path *a, const struct policy_path *b)
 {
-	const bool a_resting = a->role == POLICY_ROLE_STANDBY;
-	const bool b_resting = b->role == POLICY_ROLE_STANDBY;
-	const bool a_carries = a->in_use && a->usable;
-	const bool b_carries = b->in_use && b->usable;
+	const bool a_standby = a->role == POLICY_ROLE_STANDBY;
+	const bool b_standby = b->role == POLICY_ROLE_STANDBY;
+	const bool a_active = a->in_use && a->usable;
+	const bool b_active = b->in_use && b->usable;
 
 	if (a->access != b->access)
 		return a->access < b->access;
-	if (a_resting != b_resting)
-		return b_resting;
-	if (a_carries != b_carries)
-		return a_carries;
+	if (a_standby != b_standby)
+		return b_standby;
+	if (a_active != b_active)
+		return a_active;
 	if (a->target_preferred != b->target_preferred)
 		return a->target_preferred;
 	return a->target_preferred;
 }
 
-void grouping_stand_in_order(const struct policy_path *paths, size_t count, size_t *order)
+void grouping_failover_order(const struct policy_path *paths, size_t count, size_t *order)
 {
 	size_t at;
 
 	for (size_t i = 0; i < count; i++) {
 		for (at = i; at > 0; at--) {
-			if (!stands_in_before(&paths[i], &paths[order[at - 1]]))
+			if (!fails_over_before(&paths[i], &paths[order[at - 1]]))
 				break;
 			order[at] = order[at - 1];
 		}
@@ -81,7 +81,7 @@ void grouping_subset(const struct policy_path *paths, size_t count, bool heed_ro
 	uint32_t shared = 0; /* the group of active paths of shared_access */
 	uint32_t next = 1;
 
-	grouping_stand_in_order(paths, count, order);
+	grouping_failover_order(paths, count, order);
 	for (size_t i = 0; i < count; i++) {
 		const struct policy_path *path = &paths[order[i]];
 		uint32_t *group = &groups[order[i]];

@@ -17,7 +17,7 @@ bool grouping_asymmetric(const struct policy_path *paths, size_t count);
  *
  * Source: Microsoft's DSM, FindStandbyPathToActivate, where the last preferred path wins too.
  */
-void grouping_stand_in_order(const struct policy_path *paths, size_t count, size_t *order);
+void grouping_failover_order(const struct policy_path *paths, size_t count, size_t *order);
 
 /**
  * grouping_subset - assign the paths to groups by ALUA state and role.

@@ -26,7 +26,7 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 	grouping_subset(paths, count, false, failback, groups);
 }
 
-static bool stays(const struct policy_candidate *path, const struct policy_io *io)
+static bool stays_on_path(const struct policy_candidate *path, const struct policy_io *io)
 {
 	if (!io->is_read && !io->is_write)
 		return true;
@@ -47,7 +47,7 @@ static size_t choose(void *memory, const struct policy_candidate *candidates, si
 	 * case.
 	 */
 	if (last->known && last->index < count && candidates[last->index].path_id == last->path_id &&
-	    stays(&candidates[last->index], io))
+	    stays_on_path(&candidates[last->index], io))
 		return last->index;
 	for (size_t i = 1; i < count; i++) {
 		const uint64_t bytes = candidates[i].nexus->inflight_bytes;

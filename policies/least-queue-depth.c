@@ -14,13 +14,13 @@
 #include "table.h"
 
 #define TIME_BITS 40           /* fits the longest wait; higher bits hold the queue depth */
-#define ANSWER_US_MAX UINT16_MAX /* so that a very slow path is retried within minutes */
+#define LATENCY_US_MAX UINT16_MAX /* so that a very slow path is retried within minutes */
 
 /*
  * Virtual time, which only I/O advances. Selecting a path costs the square of its latency in
  * microseconds.
  */
-struct turns {
+struct fair_queue {
 	uint64_t now;
 	uint64_t next[POLICY_PATHS_MAX]; /* virtual time at which each candidate is due */
 };
@@ -32,32 +32,32 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 }
 
 /* Return the virtual time that one I/O costs. It is at least 1, even without a latency sample. */
-static uint64_t turn_length(const struct policy_nexus_load *nexus)
+static uint64_t virtual_cost(const struct policy_nexus_load *nexus)
 {
-	const uint64_t answer_us = nexus->answer_ns / 1024;
+	const uint64_t latency_us = nexus->latency_ns / 1024;
 
-	return answer_us < ANSWER_US_MAX ? answer_us * answer_us + 1
-					 : (uint64_t)ANSWER_US_MAX * ANSWER_US_MAX;
+	return latency_us < LATENCY_US_MAX ? latency_us * latency_us + 1
+					 : (uint64_t)LATENCY_US_MAX * LATENCY_US_MAX;
 }
 
 static size_t choose(void *memory, const struct policy_candidate *candidates, size_t count,
 		     const struct policy_io *io)
 {
-	struct turns *turns = memory;
-	const uint64_t now = turns->now;
+	struct fair_queue *fair_queue = memory;
+	const uint64_t now = fair_queue->now;
 	uint64_t least = UINT64_MAX;
 	size_t best = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		const uint64_t next = turns->next[i];
+		const uint64_t next = fair_queue->next[i];
 		const uint64_t wait = next > now ? next - now : 0;
 		const uint64_t cost = (uint64_t)candidates[i].nexus->inflight << TIME_BITS | wait;
 
 		best = cost < least ? i : best; /* branchless, to avoid mispredictions */
 		least = cost < least ? cost : least;
 	}
-	turns->now = turns->next[best] > now ? turns->next[best] : now;
-	turns->next[best] = turns->now + turn_length(candidates[best].nexus);
+	fair_queue->now = fair_queue->next[best] > now ? fair_queue->next[best] : now;
+	fair_queue->next[best] = fair_queue->now + virtual_cost(candidates[best].nexus);
 	return best;
 }
 
@@ -65,7 +65,7 @@ const struct policy_ops policy_least_queue_depth = {
 	.name = "least-queue-depth",
 	.alias = "lqd",
 	.number = 4,
-	.memory_bytes = sizeof(struct turns),
+	.memory_bytes = sizeof(struct fair_queue),
 	.selector = "queue-length",
 	.selector_path_args = "1",
 	.plan = plan,

@@ -7,14 +7,14 @@
 #include "grouping.h"
 #include "table.h"
 
-static bool goes_first(const struct policy_path *a, const struct policy_path *b)
+static bool ranks_before(const struct policy_path *a, const struct policy_path *b)
 {
 	if (a->access != b->access)
 		return a->access < b->access;
 	return a->weight < b->weight;
 }
 
-static bool never(const struct policy_path *path)
+static bool is_excluded(const struct policy_path *path)
 {
 	return path->weight == POLICY_WEIGHT_NEVER || path->access == POLICY_ACCESS_UNAVAILABLE;
 }
@@ -23,15 +23,15 @@ static void plan(const struct policy_path *paths, size_t count, enum policy_fail
 		 uint32_t *groups)
 {
 	for (size_t i = 0; i < count; i++) {
-		if (never(&paths[i])) {
+		if (is_excluded(&paths[i])) {
 			groups[i] = POLICY_GROUP_NONE;
 			continue;
 		}
 		groups[i] = 0; /* count the paths that rank before this one */
 		for (size_t j = 0; j < count; j++)
-			if (j != i && !never(&paths[j]) &&
-			    (goes_first(&paths[j], &paths[i]) ||
-			     (j < i && !goes_first(&paths[i], &paths[j]))))
+			if (j != i && !is_excluded(&paths[j]) &&
+			    (ranks_before(&paths[j], &paths[i]) ||
+			     (j < i && !ranks_before(&paths[i], &paths[j]))))
 				groups[i]++;
 	}
 	grouping_keep_in_use(paths, count, failback, groups);

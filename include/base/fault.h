@@ -52,7 +52,7 @@ fault_set(struct fault *fault, int code, const char *format, ...)
  * for the user than the errno would.
  */
 __attribute__((format(printf, 4, 5))) static inline int
-fault_because(struct fault *fault, int cause, int code, const char *format, ...)
+fault_set_cause(struct fault *fault, int cause, int code, const char *format, ...)
 {
 	va_list arguments;
 

@@ -8,13 +8,13 @@
 #include "base/array.h"
 
 #define NEAR_NAME_MAX 256 /* bytes including the NUL; longer names never match */
-#define NEAR_LETTERS 3    /* our limit: largest distance that is treated as a typo */
+#define NEAR_DISTANCE_MAX 3    /* our limit: largest distance that is treated as a typo */
 
 /**
  * near_edit_distance - return the Levenshtein distance between @a and @b: the number of characters
  * to change, insert or delete. Returns NEAR_NAME_MAX if either string is too long.
  */
-static inline unsigned int near_letters(const char *a, const char *b)
+static inline unsigned int near_edit_distance(const char *a, const char *b)
 {
 	unsigned int row[NEAR_NAME_MAX];
 	const size_t width = strlen(b);

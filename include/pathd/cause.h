@@ -10,7 +10,7 @@
 
 #include "base/fault.h"
 
-/** Argument of fault_because(). Every value needs an entry in pathd/control/cause-table.c. */
+/** Argument of fault_set_cause(). Every value needs an entry in pathd/control/cause-table.c. */
 enum cause {
 	CAUSE_OF_CODE, /* no specific cause: use the first entry with the error's errno */
 
@@ -32,11 +32,11 @@ enum cause {
 	CAUSE_SECRET_MISSING,
 	CAUSE_TARGET_SECRET_MISSING,
 	CAUSE_TARGET_WITHOUT_CHAP,
-	CAUSE_TARGET_UNPROVEN,
+	CAUSE_TARGET_AUTH_FAILED,
 	CAUSE_CHAP_ALGORITHMS,
 	CAUSE_NO_INTERFACE,      /* the interface that a session is bound to is missing */
-	CAUSE_PART_OF_INTERFACE, /* the interface is a member of a bond or bridge */
-	CAUSE_PORTALS_ELSEWHERE, /* no portal of the target is usable from this host */
+	CAUSE_INTERFACE_IS_MEMBER, /* the interface is a member of a bond or bridge */
+	CAUSE_NO_USABLE_PORTAL, /* no portal of the target is usable from this host */
 	CAUSE_NO_ADDRESS,
 	CAUSE_DIGEST, /* one side requires a digest that the other does not accept */
 	CAUSE_IPSEC_NO_DAEMON,
@@ -60,23 +60,23 @@ enum cause {
 	CAUSE_NO_SESSION,
 	CAUSE_NO_MAP,
 	CAUSE_NO_PATH,
-	CAUSE_NO_UNIT,
+	CAUSE_NO_LUN,
 	CAUSE_NO_DEVICE,
 
 	/* The operation was refused because it would disrupt a user or lose data. */
 	CAUSE_MAP_IN_USE,
 	CAUSE_DISK_IN_USE, /* the disk is used directly, bypassing the map */
 	CAUSE_LAST_SESSION,
-	CAUSE_STILL_USED, /* the login is in use, but no longer in any configuration file */
+	CAUSE_LOGIN_IN_USE, /* the login is in use, but no longer in any configuration file */
 	CAUSE_LAST_PATH,
 	CAUSE_NEEDS_FORCE,
-	CAUSE_UNIT_THERE,
+	CAUSE_LUN_STILL_PRESENT,
 
 	/* Usage errors. */
 	CAUSE_BAD_POLICY,
 	CAUSE_BAD_TARGET,
-	CAUSE_SET_ELSEWHERE,
-	CAUSE_GIVEN_ELSEWHERE,
+	CAUSE_SET_BY_CONFIGURATION,
+	CAUSE_CREDENTIALS_NOT_GLOBAL,
 	CAUSE_ENGINE_ONLY,
 	CAUSE_OTHER_TRANSPORT,
 	CAUSE_NO_RESERVATIONS,
@@ -85,7 +85,7 @@ enum cause {
 	CAUSE_NO_DAEMON,
 	CAUSE_EARLY_DAEMON,
 	CAUSE_BAD_SOCKET,
-	CAUSE_DAEMON_SILENT,
+	CAUSE_DAEMON_TIMEOUT,
 	CAUSE_NOT_IN_GROUP,
 	CAUSE_TOO_MANY_CONNECTIONS,
 	CAUSE_TOO_MANY_SUBSCRIBERS,

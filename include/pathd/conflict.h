@@ -24,7 +24,7 @@
 
 enum conflict_peer {
 	CONFLICT_ABSENT,
-	CONFLICT_WAITS, /* not running, but socket activation would start it */
+	CONFLICT_ACTIVATABLE, /* not running, but socket activation would start it */
 	CONFLICT_RUNS,
 };
 
@@ -34,8 +34,8 @@ struct conflict {
 	int multipathd_pid; /* valid while it runs; 0: unknown */
 	int iscsid_pid;     /* likewise */
 	bool replaced;      /* multipathd is pathd's replacement, see pathd-multipath(8) */
-	bool spares_iscsi;  /* multipath.conf blacklists iSCSI disks */
-	bool spares_all;    /* multipath.conf also blacklists all other SCSI disks */
+	bool blacklists_iscsi;  /* multipath.conf blacklists iSCSI disks */
+	bool blacklists_all;    /* multipath.conf also blacklists all other SCSI disks */
 };
 
 /** pathd's replacement for multipathd holds an fcntl lock on this file while it runs. */
@@ -48,7 +48,7 @@ struct conflict {
  * Reads /proc, the lock files in /run and /etc/multipath.conf. May block briefly. Anything that
  * cannot be read is treated as not present.
  */
-void conflict_look(const char *root, struct conflict *out);
+void conflict_detect(const char *root, struct conflict *out);
 
 /**
  * conflict_refuse - check whether the kernel data plane may start.
@@ -67,7 +67,7 @@ int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *
  */
 const char *conflict_warning(const struct conflict *conflict, bool beside, bool all_transports);
 
-#define CONFLICT_NEIGHBOURS 2
+#define CONFLICT_SERVICES 2
 
 /**
  * conflict_check_services - detect services that started after pathd and can damage its maps.
@@ -78,4 +78,4 @@ const char *conflict_warning(const struct conflict *conflict, bool beside, bool 
  * regardless of which program created the sessions, and runs multipath to remove the maps. May
  * block briefly.
  */
-void conflict_neighbours(const char *root, bool beside, struct fault found[CONFLICT_NEIGHBOURS]);
+void conflict_check_services(const char *root, bool beside, struct fault found[CONFLICT_SERVICES]);

@@ -35,14 +35,14 @@ struct dsm_claim {
  * specific than vendor, and vendor more than transport. If no rule matches, the LUN is claimed only
  * if @rules contains no include rule.
  */
-struct dsm_claim dsm_claim_unit(const struct dsm_claim_rule *rules, size_t count,
+struct dsm_claim dsm_claim_lun(const struct dsm_claim_rule *rules, size_t count,
 				const struct dsm_product *product, const char *transport);
 
 enum dsm_join {
 	DSM_JOIN_MEMBER,  /* the path belongs to this map */
 	DSM_JOIN_OTHER,   /* a different LUN: try the next map */
 	DSM_JOIN_REFUSED, /* appears to be this map's LUN, but must not join: see @fault */
-	DSM_JOIN_LOOKALIKE, /* same WWID, but not globally unique: a different LUN */
+	DSM_JOIN_DUPLICATE_WWID, /* same WWID, but not globally unique: a different LUN */
 };
 
 /**
@@ -50,14 +50,14 @@ enum dsm_join {
  * @fault: written only for DSM_JOIN_REFUSED: -EUCLEAN if the device identifiers are weak or
  *   contradictory, -EMEDIUMTYPE if block size or product differ, -EFBIG if the capacity differs
  */
-enum dsm_join dsm_group_join(const struct dsm_unit *map, const struct dsm_unit *candidate,
+enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *candidate,
 			     bool allow_weak_id, struct fault *fault);
 
 /**
  * dsm_group_join_other_array - like dsm_group_join(), for a path to an array other than the map's.
  * The path is a member only if both have the same globally unique designator.
  */
-enum dsm_join dsm_group_join_elsewhere(const struct dsm_unit *map, const struct dsm_unit *candidate,
+enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct dsm_lun *candidate,
 				       struct fault *fault);
 
 /**
@@ -66,4 +66,4 @@ enum dsm_join dsm_group_join_elsewhere(const struct dsm_unit *map, const struct 
  * Returns 0, or -ENODATA in @fault if the LUN has no device identifier at all. A weak identifier is
  * accepted, but the map then has only one path unless the claim sets allow_weak_id.
  */
-int dsm_group_found(const struct dsm_unit *unit, struct fault *fault);
+int dsm_group_check_new_map(const struct dsm_lun *unit, struct fault *fault);

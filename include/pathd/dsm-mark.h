@@ -27,9 +27,9 @@
 #include "pathd/dsm-probe.h"
 #include "pathd/dsm-reservation.h"
 
-#define DSM_MARK_GHOSTS_MAX 8 /* pathd's limit on stale probe keys removed per run */
+#define DSM_PROBE_KEY_STALE_MAX 8 /* pathd's limit on stale probe keys removed per run */
 
-struct dsm_mark_config {
+struct dsm_probe_key_config {
 	uint32_t host;         /* see reservation_probe_key() */
 	uint32_t known, fresh; /* IDs of the known and the new path, for ->command */
 	uint64_t key;          /* this node's reservation key; 0: none */
@@ -41,21 +41,21 @@ struct dsm_mark_config {
 	uint8_t isid[6];                        /* ISID of that port */
 };
 
-struct dsm_mark {
-	struct dsm_mark_config config;
+struct dsm_probe_key {
+	struct dsm_probe_key_config config;
 	struct dsm_series series;
 	struct dsm_attempts attempts; /* retry counters of the current step */
 	uint8_t step;                 /* private, like all below except ->command */
 	uint8_t looks, removals;
 	uint64_t key;                 /* the probe key */
-	uint64_t ghosts[DSM_MARK_GHOSTS_MAX];
-	uint8_t ghost_count, ghost;
+	uint64_t stale_keys[DSM_PROBE_KEY_STALE_MAX];
+	uint8_t stale_key_count, stale_index;
 	struct fault found; /* result to return after the probe key is removed; code 0: same LUN */
 	struct dsm_reservation_command command; /* send it on ->path_id */
 };
 
 /** Initialize @mark. @config is copied. Nothing to free. */
-void dsm_mark_init(struct dsm_mark *mark, const struct dsm_mark_config *config);
+void dsm_probe_key_init(struct dsm_probe_key *mark, const struct dsm_probe_key_config *config);
 
 /**
  * dsm_probe_key_handle - process one event and return the next action.
@@ -69,4 +69,4 @@ void dsm_mark_init(struct dsm_mark *mark, const struct dsm_mark_config *config);
  *   -EAGAIN      this node has a key on the LUN, but not yet on the known path
  *   any other    a command failed on one of the paths: the result is unknown
  */
-int dsm_mark_handle(struct dsm_mark *mark, const struct dsm_probe_event *event, struct fault *fault);
+int dsm_probe_key_handle(struct dsm_probe_key *mark, const struct dsm_probe_event *event, struct fault *fault);

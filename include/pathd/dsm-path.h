@@ -97,7 +97,7 @@ struct dsm_path {
 	uint64_t failures_ms[DSM_PATH_FAILURES_MAX]; /* most recent last */
 	uint64_t errors_since_ms;
 	uint32_t errors;               /* errors since errors_since_ms */
-	struct dsm_unit unit;
+	struct dsm_lun unit;
 };
 
 enum dsm_path_event_kind {
@@ -107,10 +107,10 @@ enum dsm_path_event_kind {
 	DSM_PATH_PROBE_FAILED,    /* ->error, ->nexus */
 	/* ->rule (NULL: GOOD) for DSM_COMMAND_PROBE, ->other_unit, ->nexus */
 	DSM_PATH_CHECK_RESULT,
-	DSM_PATH_VERDICT,         /* a command completed: ->rule, ->path_failed, ->nexus */
+	DSM_PATH_IO_RESULT,         /* a command completed: ->rule, ->path_failed, ->nexus */
 	DSM_PATH_ALUA,            /* new RTPG data: ->port */
 	DSM_PATH_IDENTITY_HINT,   /* reread the WWID; ->before_io stops I/O meanwhile */
-	DSM_PATH_ASK,             /* check the path now if it is in service */
+	DSM_PATH_CHECK_NOW,             /* check the path now if it is in service */
 	DSM_PATH_ADMIN_FAIL,
 	DSM_PATH_ADMIN_REINSTATE, /* also clears the marginal state */
 	DSM_PATH_OTHERS_CHANGED,  /* ->other_usable of the map changed */
@@ -123,7 +123,7 @@ struct dsm_path_event {
 	uint64_t now_ms;
 	unsigned int other_usable;    /* other USABLE paths of the map; set in every event */
 	uint32_t nexus;               /* results from an older nexus are ignored */
-	const struct dsm_unit *unit;
+	const struct dsm_lun *unit;
 	const struct dsm_port *port;
 	const struct dsm_rule *rule;
 	int error;                    /* positive errno */

@@ -42,7 +42,7 @@ struct dsm_probe_config {
 	 * accept a RESERVATION CONFLICT on READ CAPACITY; the size is read once a key is registered
 	 */
 	bool register_first;
-	bool management_units;       /* accept management LUNs, see dsm_product_is_management() */
+	bool management_luns;       /* accept management LUNs, see dsm_product_is_management() */
 	bool without_limits;         /* skip VPD pages B0h to B2h */
 };
 
@@ -112,15 +112,15 @@ struct dsm_probe {
 	struct dsm_probe_config config;
 	struct dsm_series series;
 	enum dsm_probe_step step;
-	bool started_unit;          /* START STOP UNIT was sent */
-	bool singly;                /* a command had to be retried: do not pipeline */
+	bool start_sent;          /* START STOP UNIT was sent */
+	bool no_pipelining;                /* a command had to be retried: do not pipeline */
 	struct dsm_attempts attempts; /* retry counters of the current step */
 	uint32_t pages;             /* relevant VPD pages that page 00h lists */
 	uint32_t events;            /* accumulated enum dsm_event_flag, for the manager */
 	struct dsm_probe_command command;
 	uint8_t page_83[DSM_PROBE_PAGE_83_MAX];      /* stored until page 80h is read */
 	uint16_t page_83_length;
-	struct dsm_unit unit;
+	struct dsm_lun unit;
 };
 
 /** Initialize @probe. A NULL @config selects the defaults. Nothing to free. */
@@ -159,7 +159,7 @@ size_t dsm_probe_ahead(const struct dsm_probe *probe, struct dsm_probe_command *
 const char *dsm_probe_step_name(enum dsm_probe_step step);
 
 /* LUN scan: REPORT LUNS, with the same events and actions. */
-#define DSM_SCAN_LUNS_FEW 500  /* size of the first request; fits DSM_PROBE_DATA_MAX */
+#define DSM_SCAN_LUNS_INITIAL 500  /* size of the first request; fits DSM_PROBE_DATA_MAX */
 #define DSM_SCAN_LUNS_MAX 16384 /* all of flat space addressing; more are only counted */
 #define DSM_SCAN_BYTES(luns) (8 + 8 * (luns)) /* size of the response */
 

@@ -18,16 +18,16 @@
  * LUN; the delay makes this node lose, instead of both. The value is an estimate: fencing many LUNs
  * takes less time.
  */
-#define DSM_RACE_PATIENCE_MS 500
+#define DSM_FENCE_NO_PATH_MS 500
 /*
  * How long the fence waits for a response if a path is in service, so that one hung LUN does not
  * prevent fencing on the remaining LUNs. After the first hung LUN, the shorter timeout above
  * applies.
  */
-#define DSM_RACE_ANSWER_MS 5000
+#define DSM_FENCE_RESPONSE_MS 5000
 
-struct dsm_race_unit {
-	enum dsm_reservation_turn turn;
+struct dsm_fence_order_lun {
+	enum dsm_reservation_fence_phase turn;
 	bool reached; /* a path is in service */
 	uint64_t gone_ms; /* time of its PROCEED event, relative to the start of the fence */
 };
@@ -40,14 +40,14 @@ struct dsm_race_unit {
  *
  * Returns its index, or @count if no LUN may proceed until a state changes or a timeout expires.
  */
-size_t dsm_race_next(const struct dsm_race_unit *units, size_t count, uint64_t waited_ms, bool won);
+size_t dsm_fence_order_next(const struct dsm_fence_order_lun *units, size_t count, uint64_t waited_ms, bool won);
 
 /**
  * Result of a fence when some LUNs are missing. Two partitioned nodes may each reach LUNs that are
  * optional for the other, and no configuration may let both win. A node therefore wins only with
  * more than half of the LUNs that both may use, or with exactly half including the first.
  */
-struct dsm_race_result {
+struct dsm_fence_order_result {
 	size_t fenced;  /* LUNs on which the peer's key was preempted */
 	size_t missing;
 	char first_fenced[DSM_WWID_SIZE]; /* lowest WWID; "": none */
@@ -55,6 +55,6 @@ struct dsm_race_result {
 };
 
 /** Add a LUN to @result, as @fenced or missing. @wwid must be the same on every node. */
-void dsm_race_count(struct dsm_race_result *result, const char *wwid, bool fenced);
+void dsm_fence_order_count(struct dsm_fence_order_result *result, const char *wwid, bool fenced);
 /** Whether this node has won the fence despite the missing LUNs. */
-bool dsm_race_decides(const struct dsm_race_result *result);
+bool dsm_fence_order_won(const struct dsm_fence_order_result *result);

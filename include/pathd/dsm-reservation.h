@@ -42,11 +42,11 @@ enum dsm_reservation_abort {
 };
 
 /** How a fence ensured that the fenced node's outstanding commands have finished. */
-enum dsm_reservation_ending {
-	DSM_RESERVATION_ENDING_NONE,  /* it did not: ABORT_NONE, or not a fence */
-	DSM_RESERVATION_ENDING_ABORT, /* PREEMPT AND ABORT */
-	DSM_RESERVATION_ENDING_RESET, /* LOGICAL UNIT RESET */
-	DSM_RESERVATION_ENDING_FLUSH, /* SYNCHRONIZE CACHE, see ->checks_at_execution */
+enum dsm_reservation_abort_method {
+	DSM_ABORT_METHOD_NONE,  /* it did not: ABORT_NONE, or not a fence */
+	DSM_ABORT_METHOD_PREEMPT, /* PREEMPT AND ABORT */
+	DSM_ABORT_METHOD_RESET, /* LOGICAL UNIT RESET */
+	DSM_ABORT_METHOD_FLUSH, /* SYNCHRONIZE CACHE, see ->checks_at_execution */
 };
 
 struct dsm_reservation_config {
@@ -65,12 +65,12 @@ struct dsm_reservation_config {
 	 * The LUN checks reservations when it starts to execute a command, not when it receives it.
 	 * A fence then sends a plain PREEMPT and waits for SYNCHRONIZE CACHE; ->abort is ignored.
 	 */
-	bool checks_late;
+	bool checks_at_execution;
 	/*
 	 * After a restart, the LUN reports a key preserved by APTPL only once its node logs in
 	 * again. Until then no command finds that key.
 	 */
-	bool hides_kept;
+	bool hides_aptpl_keys;
 	bool keeps_sender; /* preempting one's own key never unregisters the sending path */
 	uint32_t check_interval_ms;  /* interval for reading the keys; at least 1000 */
 	uint32_t command_timeout_ms; /* for PERSISTENT RESERVE OUT; default 20000 */
@@ -88,7 +88,7 @@ enum dsm_reservation_intent {
 	 * registered this node's key (DUPLICATE_ID). Only JOIN clears these.
 	 */
 	DSM_RESERVATION_FOREIGN,
-	DSM_RESERVATION_TWIN,
+	DSM_RESERVATION_DUPLICATE_ID,
 	DSM_RESERVATION_LOST, /* the LUN lost our registrations; needs JOIN or ->rejoin */
 };
 
@@ -105,7 +105,7 @@ struct dsm_reservation_record {
 	/* Upper bound on this node's unconfirmed registrations; see dsm/reservation-doubt.c. */
 	uint32_t doubts;
 	uint32_t calm; /* private: see reservation_gen_offset() */
-	uint64_t elder; /* private: a port registered before the unconfirmed ones; 0: unknown */
+	uint64_t anchor_port; /* private: a port registered before the unconfirmed ones; 0: unknown */
 };
 
 /** The current state, as reported to users and programs. */
@@ -117,7 +117,7 @@ enum dsm_reservation_state {
 	DSM_RESERVATION_STATE_LEAVING,
 	DSM_RESERVATION_STATE_FENCED,
 	DSM_RESERVATION_STATE_FOREIGN,     /* has another cluster's keys; left unchanged */
-	DSM_RESERVATION_STATE_TWIN, /* another node uses this node ID; the LUN is left unchanged */
+	DSM_RESERVATION_STATE_DUPLICATE_ID, /* another node uses this node ID; the LUN is left unchanged */
 	DSM_RESERVATION_STATE_LOST,        /* the LUN lost all keys; waiting for JOIN */
 	DSM_RESERVATION_STATE_BLOCKED,     /* a SCSI-2 reservation exists, or too many keys */
 	DSM_RESERVATION_STATE_UNSUPPORTED, /* the LUN has no persistent reservations */
@@ -155,25 +155,25 @@ struct dsm_reservation_nexus {
 	bool admitted;        /* cached result of dsm_reservation_allows_io() */
 	bool old;             /* registered with the record's old key */
 	uint8_t guess;        /* private: the key it may have, enum reservation_guess */
-	uint8_t recent;       /* private: unconfirmed registrations since its last login */
+	uint8_t unconfirmed_regs;       /* private: unconfirmed registrations since its last login */
 	uint8_t carried;      /* private: unconfirmed registrations from earlier logins */
 	bool late;            /* private: a REGISTER got no response and may still execute */
 	bool shown;           /* private: our key was registered or seen on it in this join */
-	bool elder; /* private: its key was seen at the last read; none registered since */
+	bool anchor_port; /* private: its key was seen at the last read; none registered since */
 	uint8_t group;        /* private: progress of comparing its port group */
-	bool group_own, group_victim; /* private: that group lists our key, the key to preempt */
+	bool group_own, group_has_peer_key; /* private: that group lists our key, the key to preempt */
 	bool mute;            /* private: no response to its last command in this request */
 	bool listed;          /* private: the last READ FULL STATUS lists our key on its port */
 	uint64_t since_ms;    /* private: when it was attached */
 	bool all_ports;       /* private: its key was registered with ALL_TG_PT */
 	uint8_t conflicts;    /* RESERVATION CONFLICTs on I/O although it has our key */
-	uint64_t rest_until_ms; /* private: send nothing on it before this time */
-	uint32_t rest_ms;
+	uint64_t backoff_until_ms; /* private: send nothing on it before this time */
+	uint32_t nexus_backoff_ms;
 	char reason[64];      /* human-readable reason for REFUSED, or "" */
 };
 
 /** Requests from the administrator, see pathctl(1). */
-enum dsm_reservation_verb {
+enum dsm_reservation_op {
 	DSM_RESERVATION_JOIN,    /* register; refused if fenced; needed after LOST */
 	DSM_RESERVATION_UNFENCE, /* like JOIN, but also if fenced; replaces any key on a nexus */
 	DSM_RESERVATION_LEAVE,   /* unregister on all paths */
@@ -186,31 +186,31 @@ enum dsm_reservation_verb {
 	DSM_RESERVATION_VERIFY,  /* reread everything; changes nothing */
 };
 
-struct dsm_reservation_order {
-	enum dsm_reservation_verb verb;
+struct dsm_reservation_request {
+	enum dsm_reservation_op verb;
 	uint64_t key;           /* for PREEMPT and FENCE; never this node's key */
 	enum scsi_pr_type type; /* RESERVE: type to use; RELEASE: required type, NONE: any */
 	bool force;             /* override a refusal; its message describes the risk */
-	bool in_turn;           /* PREEMPT, FENCE: only read until the PROCEED event */
+	bool await_proceed;           /* PREEMPT, FENCE: only read until the PROCEED event */
 };
 
 enum dsm_reservation_event_kind {
 	DSM_RESERVATION_PATH_UP,   /* ->path is verified on this nexus and accepts commands */
 	DSM_RESERVATION_PATH_DOWN, /* ->path.id */
 	DSM_RESERVATION_PATH_GONE, /* ->path.id was removed */
-	DSM_RESERVATION_ANSWER,    /* the command completed: ->outcome, ->data */
+	DSM_RESERVATION_RESPONSE,    /* the command completed: ->outcome, ->data */
 	DSM_RESERVATION_STORED,    /* the record was written, or ->error is set */
 	/*
 	 * A reservation conflict or unit attention: the observed state may be stale. ->path.id is
 	 * the path, or 0.
 	 */
 	DSM_RESERVATION_SUSPECT,
-	DSM_RESERVATION_ORDER,     /* ->order; only while no request is running */
+	DSM_RESERVATION_REQUEST,     /* ->order; only while no request is running */
 	/*
 	 * Continue a request that has ->await_proceed set, or cancel it with ->error before it
 	 * changes anything. -ENODATA aborts any request, at any stage.
 	 */
-	DSM_RESERVATION_GO,
+	DSM_RESERVATION_PROCEED,
 	DSM_RESERVATION_CONFIG,    /* the configuration was changed in place */
 	DSM_RESERVATION_TICK,      /* the time from dsm_reservation_wake() was reached */
 };
@@ -225,7 +225,7 @@ struct dsm_reservation_event {
 	int error;                  /* STORED: 0 or a negative errno */
 	bool conflict;              /* SUSPECT: I/O on ->path got RESERVATION CONFLICT */
 	bool preempted;             /* SUSPECT: unit attention 2Ah/03h or 2Ah/05h */
-	const struct dsm_reservation_order *order;
+	const struct dsm_reservation_request *order;
 };
 
 /** Actions for the caller, as bits. */
@@ -271,7 +271,7 @@ size_t dsm_reservation_size(void);
  * @config: must outlive the state machine; to change it, modify it in place and send CONFIG
  * @record: as last stored; NULL if there is none
  */
-void dsm_reservation_init(struct dsm_reservation *unit, const struct dsm_reservation_config *config,
+void dsm_reservation_init(struct dsm_reservation *pr, const struct dsm_reservation_config *config,
 			  const struct dsm_reservation_record *record, uint64_t now_ms);
 
 /**
@@ -279,18 +279,18 @@ void dsm_reservation_init(struct dsm_reservation *unit, const struct dsm_reserva
  *
  * An event that does not apply to the current state is ignored. Never blocks or allocates.
  */
-uint32_t dsm_reservation_handle(struct dsm_reservation *unit,
+uint32_t dsm_reservation_handle(struct dsm_reservation *pr,
 				const struct dsm_reservation_event *event);
 
 /** Whether the reservation state allows I/O on this path and nexus. */
-bool dsm_reservation_admits(const struct dsm_reservation *unit, uint32_t path_id, uint32_t nexus);
+bool dsm_reservation_allows_io(const struct dsm_reservation *pr, uint32_t path_id, uint32_t nexus);
 
 /**
  * Whether I/O must fail immediately with a reservation conflict. True if this node is fenced, or
  * unregistered on a LUN that requires a key. False while the state is unknown; I/O then waits for a
  * path.
  */
-bool dsm_reservation_blocked(const struct dsm_reservation *unit);
+bool dsm_reservation_blocked(const struct dsm_reservation *pr);
 
 /** Snapshot of the current state; valid until the next event. */
 struct dsm_reservation_view {
@@ -309,36 +309,36 @@ struct dsm_reservation_view {
 	uint32_t checks; /* incremented when the recheck after a SUSPECT event finishes */
 	bool checking;   /* that recheck is in progress */
 };
-void dsm_reservation_view(const struct dsm_reservation *unit, struct dsm_reservation_view *out);
+void dsm_reservation_view(const struct dsm_reservation *pr, struct dsm_reservation_view *out);
 
 /** Return the command to execute after DO_SEND; valid until its RESPONSE event. */
-const struct dsm_reservation_command *dsm_reservation_command(const struct dsm_reservation *unit);
+const struct dsm_reservation_command *dsm_reservation_command(const struct dsm_reservation *pr);
 /** Get the time of the next TICK. Returns false if no timer is needed. */
-bool dsm_reservation_wake(const struct dsm_reservation *unit, uint64_t *wake_ms);
+bool dsm_reservation_wake(const struct dsm_reservation *pr, uint64_t *wake_ms);
 /** Whether a request is running. */
-bool dsm_reservation_ordered(const struct dsm_reservation *unit);
+bool dsm_reservation_has_request(const struct dsm_reservation *pr);
 
 /** Progress of a fence that was requested with ->await_proceed. */
-enum dsm_reservation_turn {
-	DSM_RESERVATION_TURN_LOOKS, /* reading the keys, or unable to */
-	DSM_RESERVATION_TURN_WAITS, /* waiting for PROCEED */
-	DSM_RESERVATION_TURN_TAKES, /* proceeding; the peer's key may still exist */
-	DSM_RESERVATION_TURN_OVER,  /* the key is gone, or no request is running */
+enum dsm_reservation_fence_phase {
+	DSM_FENCE_PHASE_READING, /* reading the keys, or unable to */
+	DSM_FENCE_PHASE_WAITING, /* waiting for PROCEED */
+	DSM_FENCE_PHASE_PREEMPTING, /* proceeding; the peer's key may still exist */
+	DSM_FENCE_PHASE_DONE,  /* the key is gone, or no request is running */
 };
-enum dsm_reservation_turn dsm_reservation_turn(const struct dsm_reservation *unit);
+enum dsm_reservation_fence_phase dsm_reservation_fence_phase(const struct dsm_reservation *pr);
 
 /**
  * After DO_DONE, return the result of the last request (see above). @text describes it and is never
  * NULL.
  */
-int dsm_reservation_result(const struct dsm_reservation *unit, const char **text);
+int dsm_reservation_result(const struct dsm_reservation *pr, const char **text);
 /** Return how the last request terminated the fenced node's commands. */
-enum dsm_reservation_ending dsm_reservation_ending(const struct dsm_reservation *unit);
+enum dsm_reservation_abort_method dsm_reservation_abort_method(const struct dsm_reservation *pr);
 /**
  * Whether the last request was a successful FENCE or PREEMPT of a key that was registered. If two
  * nodes fenced each other, this node was then the faster one, and the other node can detect that.
  */
-bool dsm_reservation_won(const struct dsm_reservation *unit);
+bool dsm_reservation_won(const struct dsm_reservation *pr);
 
 /** Return "joined", "fenced", …; never NULL. */
 const char *dsm_reservation_state_name(enum dsm_reservation_state state);

@@ -22,8 +22,8 @@
 #include "pathd/dsm-reservation.h"
 
 enum dsm_scsi2_action {
-	DSM_SCSI2_ORDER,
-	DSM_SCSI2_ANSWER,
+	DSM_SCSI2_REQUEST,
+	DSM_SCSI2_RESPOND,
 	DSM_SCSI2_PASS,
 	DSM_SCSI2_BUSY, /* return BUSY status: an earlier command is still running */
 };
@@ -31,15 +31,15 @@ enum dsm_scsi2_action {
 /** Progress of the emulated command. */
 enum dsm_scsi2_phase {
 	DSM_SCSI2_IDLE,
-	DSM_SCSI2_LOOKING,   /* reading the current owner */
+	DSM_SCSI2_READING,   /* reading the current owner */
 	DSM_SCSI2_JOINING,
 	DSM_SCSI2_RESERVING, /* another node may reserve first */
-	DSM_SCSI2_TAKING,    /* a reset breaks the owner's reservation */
+	DSM_SCSI2_PREEMPTING,    /* a reset breaks the owner's reservation */
 	DSM_SCSI2_RELEASING,
 	DSM_SCSI2_LEAVING,   /* unregister before responding, as any registrant has access */
 };
 
-struct dsm_scsi2_answer {
+struct dsm_scsi2_response {
 	uint8_t status;        /* enum scsi_status */
 	uint8_t key, asc, ascq; /* valid with CHECK CONDITION */
 };
@@ -50,8 +50,8 @@ struct dsm_scsi2 {
 	bool resetting;  /* emulating a reset, not RESERVE or RELEASE */
 	bool owner;      /* RESERVE returned GOOD, and no RELEASE has followed */
 	bool attention;  /* the next command gets a reset unit attention */
-	struct dsm_reservation_order order;
-	struct dsm_scsi2_answer answer;
+	struct dsm_reservation_request order;
+	struct dsm_scsi2_response answer;
 };
 
 /** Whether this node owns the LUN. Only then may its registered paths handle I/O. */
@@ -74,5 +74,5 @@ enum dsm_scsi2_action dsm_scsi2_reset(struct dsm_scsi2 *scsi2);
  * @result: from dsm_reservation_result()
  * @view: the state after the request
  */
-enum dsm_scsi2_action dsm_scsi2_ended(struct dsm_scsi2 *scsi2, int result,
+enum dsm_scsi2_action dsm_scsi2_request_done(struct dsm_scsi2 *scsi2, int result,
 				      const struct dsm_reservation_view *view);

@@ -25,16 +25,16 @@
 #include "pathd/dsm-unit.h"
 
 /* pathd's limit: enough to undo the failbacks of two other nodes, and more */
-#define DSM_SWITCH_TAKES_MAX 3
+#define DSM_SWITCH_TAKEOVERS_MAX 3
 /* pathd's limit: the takeover count is reset after using the LUN this long */
-#define DSM_SWITCH_CALM_MS 600000
+#define DSM_SWITCH_QUIET_MS 600000
 /* pathd's limit: maximum wait for a path that may be in an active group */
-#define DSM_SWITCH_COMING_MS 15000
+#define DSM_SWITCH_PENDING_MS 15000
 #define DSM_SWITCH_TIMEOUT_MS 10000 /* command timeout, as in Microsoft's MPIO */
 
-enum dsm_switch_reach {
-	DSM_SWITCH_AWAY,   /* down, failed, or disabled by the reservation state */
-	DSM_SWITCH_COMING, /* connected, but still being probed or registered */
+enum dsm_switch_readiness {
+	DSM_SWITCH_UNUSABLE,   /* down, failed, or disabled by the reservation state */
+	DSM_SWITCH_PENDING, /* connected, but still being probed or registered */
 	DSM_SWITCH_READY,  /* would handle I/O if its group were active */
 };
 
@@ -42,14 +42,14 @@ struct dsm_switch_path {
 	uint32_t id;
 	uint16_t group_id;
 	enum dsm_alua_state state; /* of its group, as last reported through any path */
-	enum dsm_switch_reach reach;
+	enum dsm_switch_readiness reach;
 	bool marginal;
 	bool wanted;    /* the administrator set it as preferred or primary */
 	bool preferred; /* the PREF bit of its group */
 };
 
 /** Summary of REPORT TARGET PORT GROUPS, including groups that this node has no path to. */
-struct dsm_switch_look {
+struct dsm_switch_report {
 	bool active;     /* some group is active */
 	bool transition; /* some group is transitioning */
 };
@@ -58,7 +58,7 @@ struct dsm_switch_view {
 	uint64_t now_ms;
 	const struct dsm_switch_path *paths;
 	size_t count;
-	const struct dsm_switch_look *look; /* received since the last step; NULL: none */
+	const struct dsm_switch_report *look; /* received since the last step; NULL: none */
 	uint32_t delay_ms; /* failover delay and base of all other delays; 100 .. 30000 */
 	bool automatic;    /* false: switch only on manual requests */
 	bool failback;
@@ -67,24 +67,24 @@ struct dsm_switch_view {
 	bool held;     /* send nothing now: a write drain or LUN revalidation is pending */
 };
 
-enum dsm_switch_reason { DSM_SWITCH_FAILOVER, DSM_SWITCH_FAILBACK, DSM_SWITCH_ORDER };
+enum dsm_switch_reason { DSM_SWITCH_FAILOVER, DSM_SWITCH_FAILBACK, DSM_SWITCH_MANUAL };
 
-enum dsm_switch_answer {
-	DSM_SWITCH_ANSWER_GOOD,
-	DSM_SWITCH_ANSWER_ATTENTION, /* unit attention: not executed */
-	DSM_SWITCH_ANSWER_REFUSED,   /* rejected, or never sent */
-	DSM_SWITCH_ANSWER_NONE,      /* lost or timed out: it may have been executed */
+enum dsm_switch_result {
+	DSM_SWITCH_RESULT_GOOD,
+	DSM_SWITCH_RESULT_ATTENTION, /* unit attention: not executed */
+	DSM_SWITCH_RESULT_REFUSED,   /* rejected, or never sent */
+	DSM_SWITCH_RESULT_UNKNOWN,      /* lost or timed out: it may have been executed */
 };
 
 /** One SET TARGET PORT GROUPS command and its result. */
 struct dsm_switch_attempt {
-	enum { DSM_SWITCH_IDLE, DSM_SWITCH_SENT, DSM_SWITCH_ANSWERED } phase;
+	enum { DSM_SWITCH_IDLE, DSM_SWITCH_SENT, DSM_SWITCH_COMPLETED } phase;
 	enum dsm_switch_reason reason;
 	uint32_t path_id;
 	uint16_t group_id;
 	bool takes;    /* it takes the LUN from an active group */
-	bool own_loss; /* this node lost its paths to the group that it used */
-	enum dsm_switch_answer answer; /* valid from DSM_SWITCH_COMPLETED on */
+	bool lost_own_paths; /* this node lost its paths to the group that it used */
+	enum dsm_switch_result answer; /* valid from DSM_SWITCH_COMPLETED on */
 	uint64_t answered_ms;
 	uint8_t attentions; /* consecutive unit attentions */
 	uint8_t failures;   /* consecutive failures */
@@ -92,17 +92,17 @@ struct dsm_switch_attempt {
 };
 
 /** This node's history of using and moving the LUN. */
-struct dsm_switch_past {
+struct dsm_switch_history {
 	bool used;           /* a path has been active */
 	uint16_t used_group; /* group of the last active path */
-	bool in_need;        /* no path is active now */
-	uint64_t need_ms;    /* since when; restarts when a standby path returns */
-	bool stand_in;       /* a standby path is ready */
+	bool no_active_path;        /* no path is active now */
+	uint64_t no_active_since_ms;    /* since when; restarts when a standby path returns */
+	bool standby_ready;       /* a standby path is ready */
 	uint64_t gone_ms;    /* when the last ready standby path was lost */
 	bool moved;          /* the LUN is still where this node's failover moved it */
 	uint16_t moved_to;
-	bool home_ready;     /* the preferred group is ready for a failback */
-	uint64_t home_ms;    /* since when */
+	bool preferred_ready;     /* the preferred group is ready for a failback */
+	uint64_t preferred_since_ms;    /* since when */
 	uint8_t takes;
 	uint64_t taken_ms;
 };
@@ -117,23 +117,23 @@ struct dsm_switch_series {
 /** Initially zeroed; contains no pointers. */
 struct dsm_switch {
 	struct dsm_switch_attempt attempt;
-	struct dsm_switch_past past;
+	struct dsm_switch_history past;
 	struct dsm_switch_series series;
 	bool ordered;
-	uint16_t order_group; /* valid if ordered */
-	uint64_t order_ms;    /* likewise */
+	uint16_t requested_group; /* valid if ordered */
+	uint64_t switch_requested_ms;    /* likewise */
 	uint64_t look_ms;     /* earliest time for the next REPORT TARGET PORT GROUPS */
 	bool yields;          /* no active path, but the LUN is left to another node */
-	bool hopeful;         /* a switch may provide a path, so I/O should wait */
+	bool may_provide_path;         /* a switch may provide a path, so I/O should wait */
 	bool has_wake;
 	uint64_t wake_ms; /* valid if has_wake */
 };
 
 /** Actions for the caller, as bits. The last three refer to ->attempt. */
 enum dsm_switch_todo {
-	DSM_SWITCH_DO_LOOK = 1 << 0, /* send REPORT TARGET PORT GROUPS; the result is optional */
+	DSM_SWITCH_DO_REPORT = 1 << 0, /* send REPORT TARGET PORT GROUPS; the result is optional */
 	DSM_SWITCH_DO_UNNEEDED = 1 << 1, /* manual request done: the group is already optimized */
-	DSM_SWITCH_DO_GIVE_UP = 1 << 2,  /* manual request failed: no path is ready, or timeout */
+	DSM_SWITCH_DO_ABANDON = 1 << 2,  /* manual request failed: no path is ready, or timeout */
 	/* send SET TARGET PORT GROUPS, then call dsm_switch_completed() */
 	DSM_SWITCH_DO_SEND = 1 << 3,
 	DSM_SWITCH_DO_SWITCHED = 1 << 4,
@@ -147,7 +147,7 @@ uint32_t dsm_switch_step(struct dsm_switch *machine, const struct dsm_switch_vie
  * Report that the command has completed. The caller then runs dsm_switch_step(), and discards any
  * REPORT TARGET PORT GROUPS that was started before this call.
  */
-void dsm_switch_answered(struct dsm_switch *machine, enum dsm_switch_answer answer, uint64_t now_ms);
+void dsm_switch_completed(struct dsm_switch *machine, enum dsm_switch_result answer, uint64_t now_ms);
 
 /**
  * dsm_switch_request - request one attempt to make @group_id active/optimized.
@@ -156,7 +156,7 @@ void dsm_switch_answered(struct dsm_switch *machine, enum dsm_switch_answer answ
  * with DO_UNNEEDED or DO_ABANDON, or with DO_SWITCHED or DO_FAILED and the reason
  * DSM_SWITCH_MANUAL.
  */
-void dsm_switch_order(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms);
+void dsm_switch_request(struct dsm_switch *machine, uint16_t group_id, uint64_t now_ms);
 
 /**
  * dsm_switch_preferred - return a path in the preferred group, or NULL if there is none.
@@ -164,4 +164,4 @@ void dsm_switch_order(struct dsm_switch *machine, uint16_t group_id, uint64_t no
  * The administrator's preference takes precedence over the target's PREF bit. Among several
  * candidates it prefers a path that is optimized, then ready, then not marginal.
  */
-const struct dsm_switch_path *dsm_switch_home(const struct dsm_switch_path *paths, size_t count);
+const struct dsm_switch_path *dsm_switch_preferred(const struct dsm_switch_path *paths, size_t count);

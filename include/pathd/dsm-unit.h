@@ -72,7 +72,7 @@ struct dsm_port {
 	uint32_t transition_ms;  /* IMPLICIT TRANSITION TIME; 0: not reported */
 };
 
-struct dsm_unit {
+struct dsm_lun {
 	struct dsm_identity identity;
 	struct dsm_product product;
 	struct dsm_geometry geometry;
@@ -82,15 +82,15 @@ struct dsm_unit {
 };
 
 /** Differences between two probes of a LUN, as bits. */
-enum dsm_unit_change {
-	DSM_UNIT_IDENTITY = 1 << 0,   /* different LUN, or undecidable: never reinstate */
-	DSM_UNIT_BLOCK_SIZE = 1 << 1, /* treated like a different LUN */
-	DSM_UNIT_CAPACITY = 1 << 2,
-	DSM_UNIT_PRODUCT = 1 << 3,    /* vendor or product string */
-	DSM_UNIT_REVISION = 1 << 4,
-	DSM_UNIT_READ_ONLY = 1 << 5,
-	DSM_UNIT_LIMITS = 1 << 6,
-	DSM_UNIT_PORT = 1 << 7,       /* ALUA state, preference, group */
+enum dsm_lun_change {
+	DSM_LUN_IDENTITY = 1 << 0,   /* different LUN, or undecidable: never reinstate */
+	DSM_LUN_BLOCK_SIZE = 1 << 1, /* treated like a different LUN */
+	DSM_LUN_CAPACITY = 1 << 2,
+	DSM_LUN_PRODUCT = 1 << 3,    /* vendor or product string */
+	DSM_LUN_REVISION = 1 << 4,
+	DSM_LUN_READ_ONLY = 1 << 5,
+	DSM_LUN_LIMITS = 1 << 6,
+	DSM_LUN_PORT = 1 << 7,       /* ALUA state, preference, group */
 };
 
 /**
@@ -99,7 +99,7 @@ enum dsm_unit_change {
  * It is meant for two probes of the same session and LUN number, so equal weak identifiers are not
  * a change.
  */
-uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *after);
+uint32_t dsm_lun_compare(const struct dsm_lun *before, const struct dsm_lun *after);
 
 /**
  * dsm_limits_combine - restrict @limits so that they are also safe on a path that reports @other.
@@ -110,7 +110,7 @@ uint32_t dsm_unit_compare(const struct dsm_unit *before, const struct dsm_unit *
 void dsm_limits_combine(struct dsm_limits *limits, const struct dsm_limits *other);
 
 /** Whether the LUN is an array's management LUN: it reports as a disk, but must not store data. */
-bool dsm_product_manages(const struct dsm_product *product);
+bool dsm_product_is_management(const struct dsm_product *product);
 
 /** Return "disk", "enclosure", …; never NULL. */
 const char *dsm_device_type_name(uint8_t device_type);
@@ -121,7 +121,7 @@ const char *dsm_device_type_name(uint8_t device_type);
  *
  * Also returns false if that is undecidable. The caller must then probe the LUN again.
  */
-bool dsm_unit_is_still(const struct dsm_unit *known, const uint8_t *page_83, size_t page_83_length,
+bool dsm_lun_is_same(const struct dsm_lun *known, const uint8_t *page_83, size_t page_83_length,
 		       const uint8_t *page_80, size_t page_80_length);
 
 /** Return "active/optimized", "standby", …; never NULL. */

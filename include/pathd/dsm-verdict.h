@@ -92,7 +92,7 @@ enum dsm_event_flag {
 	DSM_EVENT_NOT_OWNER = 1 << 17,   /* another controller now owns the LUN */
 };
 /** After these events, any LUN number of the target may map to a different logical unit. */
-#define DSM_EVENTS_DOUBT (DSM_EVENT_IDENT_FIRST | DSM_EVENT_LUNS)
+#define DSM_EVENTS_REVALIDATE (DSM_EVENT_IDENT_FIRST | DSM_EVENT_LUNS)
 
 /** One rule of the table; constant, with static lifetime. */
 struct dsm_rule {
@@ -171,7 +171,7 @@ struct dsm_retries {
 #define DSM_RETRY_INTERVAL_MAX_MS 5000
 
 /** Context that the caller supplies to dsm_decide(). */
-struct dsm_choices {
+struct dsm_retry_context {
 	uint64_t now_ms;
 	uint64_t deadline_ms;     /* of the command; valid if has_deadline */
 	bool has_deadline;        /* false: queue indefinitely */
@@ -207,4 +207,4 @@ struct dsm_step {
  * old nexus (see plane.h).
  */
 struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class command,
-			   struct dsm_attempts *attempts, const struct dsm_choices *choices);
+			   struct dsm_attempts *attempts, const struct dsm_retry_context *choices);

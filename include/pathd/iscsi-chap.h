@@ -144,7 +144,7 @@ int iscsi_chap_write_offer(const struct iscsi_chap *chap, struct iscsi_text_writ
  *   -EACCES  the algorithm was not offered, or the target reflected our own challenge
  *   -EPROTO  a key is missing or malformed
  */
-int iscsi_chap_answer(struct iscsi_chap *chap, const char *algorithm_text,
+int iscsi_chap_respond(struct iscsi_chap *chap, const char *algorithm_text,
 		      const char *identifier_text, const char *challenge_text,
 		      struct iscsi_text_writer *writer, struct fault *fault);
 

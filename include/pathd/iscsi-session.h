@@ -86,7 +86,7 @@ void iscsi_session_free(struct iscsi_session *session);
 void iscsi_session_freep(struct iscsi_session **session);
 
 /** Change the timeouts, effective from the next tick. The caller must validate the ranges. */
-void iscsi_session_retime(struct iscsi_session *session, const struct iscsi_session_timers *timers);
+void iscsi_session_set_timers(struct iscsi_session *session, const struct iscsi_session_timers *timers);
 
 /* ---- tasks ---- */
 
@@ -155,7 +155,7 @@ uint64_t iscsi_session_expected_bytes(const struct iscsi_session *session);
 
 /** How a task completed. */
 enum iscsi_outcome {
-	ISCSI_OUTCOME_ANSWERED,	      /* status, residual and sense come from the LUN */
+	ISCSI_OUTCOME_STATUS,	      /* status, residual and sense come from the LUN */
 	ISCSI_OUTCOME_TARGET_FAILURE, /* iSCSI response other than "completed"; see response */
 	ISCSI_OUTCOME_DATA_DIGEST,    /* read data digest error; retry. Status is valid */
 	/*
@@ -395,7 +395,7 @@ struct iscsi_session_counters {
 	uint64_t r2ts;
 	uint64_t pings;		/* sent by us */
 	uint64_t pings_answered;
-	uint64_t pings_of_target;
+	uint64_t pings_from_target;
 	uint64_t data_digest_errors;
 	uint64_t rejects;
 	uint64_t timeouts;	/* task timeouts */

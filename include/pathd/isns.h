@@ -23,13 +23,13 @@ struct fault;
 struct iscsi_discovery;
 
 #define ISNS_PORT_DEFAULT 3205
-#define ISNS_ANSWER_MAX   (4U << 20)  /* our limit: bytes per message in a query */
-#define ISNS_NOTICE_MAX   (64U << 10) /* our limit: bytes per message to a listener */
+#define ISNS_RESPONSE_BYTES_MAX   (4U << 20)  /* our limit: bytes per message in a query */
+#define ISNS_REQUEST_BYTES_MAX   (64U << 10) /* our limit: bytes per message to a listener */
 #define ISNS_PDUS_MAX     8192        /* our limit: PDUs per message */
 #define ISNS_TARGETS_MAX  16384       /* our limit: targets per server */
 #define ISNS_PORTALS_MAX  64          /* our limit: portals per target; the rest are ignored */
 #define ISNS_NODES_MAX    65536       /* our limit: nodes of any type listed with DevGetNext */
-#define ISNS_NOTICES_MAX  65536       /* our limit: server requests per connection */
+#define ISNS_SERVER_REQUESTS_MAX  65536       /* our limit: server requests per connection */
 
 /**
  * isns_address_parse - like iscsi_address_parse(), but the port defaults to 3205, and a portal
@@ -54,7 +54,7 @@ void isns_wire_sent(struct isns_wire *wire, size_t length);
 size_t isns_wire_want(const struct isns_wire *wire);
 
 /** Return true if the server has sent an SCN since the last call. */
-bool isns_wire_take_news(struct isns_wire *wire);
+bool isns_wire_take_scn(struct isns_wire *wire);
 
 /* ---- listener: needs only a struct isns_wire ---- */
 
@@ -73,7 +73,7 @@ int isns_listener_receive(struct isns_wire *wire, const uint8_t *bytes, size_t l
 
 /* ---- query ---- */
 
-struct isns_visit_config {
+struct isns_query_config {
 	char name[ISCSI_NAME_SIZE]; /* this node's name, also its entity identifier */
 	uint8_t address[16];        /* listener address; IPv4 as ::ffff:a.b.c.d */
 	uint16_t port;              /* listener TCP port; 0: register without a portal */
@@ -82,7 +82,7 @@ struct isns_visit_config {
 };
 
 /** The results of a query, other than the target list. */
-struct isns_visit_summary {
+struct isns_query_summary {
 	bool was_unknown;     /* the server did not know this node, and may have lost targets too */
 	bool registered;
 	bool notified;        /* the server will send SCNs */
@@ -92,23 +92,23 @@ struct isns_visit_summary {
 	char refusal[120];    /* why node or SCN registration failed; "" if neither did */
 };
 
-enum isns_visit_action {
-	ISNS_VISIT_WAIT,   /* continue sending and receiving */
-	ISNS_VISIT_ASK,    /* response received, next request queued: restart the timeout */
-	ISNS_VISIT_FINISH, /* close the socket */
+enum isns_query_action {
+	ISNS_QUERY_WAIT,   /* continue sending and receiving */
+	ISNS_QUERY_SEND,    /* response received, next request queued: restart the timeout */
+	ISNS_QUERY_FINISH, /* close the socket */
 };
 
-struct isns_visit;
+struct isns_query;
 
 /**
  * Create a query, with its first request ready to send. @config is copied. Returns NULL if out of
  * memory. isns_query_free() accepts NULL.
  */
-struct isns_visit *isns_visit_new(const struct isns_visit_config *config);
-void isns_visit_free(struct isns_visit *visit);
+struct isns_query *isns_query_new(const struct isns_query_config *config);
+void isns_query_free(struct isns_query *query);
 
 /** Return the query's connection state. It is valid until the query is freed. */
-struct isns_wire *isns_visit_wire(struct isns_visit *visit);
+struct isns_wire *isns_query_wire(struct isns_query *query);
 
 /**
  * isns_query_receive - process 1 .. isns_wire_want() received bytes.
@@ -123,11 +123,11 @@ struct isns_wire *isns_visit_wire(struct isns_visit *visit);
  *   -EFBIG            a limit was exceeded
  *   -ENOMEM           out of memory
  */
-int isns_visit_receive(struct isns_visit *visit, const uint8_t *bytes, size_t length,
+int isns_query_receive(struct isns_query *query, const uint8_t *bytes, size_t length,
 		       struct fault *fault);
 
 /** Return the results so far. They are valid until the query is freed. */
-const struct isns_visit_summary *isns_visit_summary(const struct isns_visit *visit);
+const struct isns_query_summary *isns_query_summary(const struct isns_query *query);
 
 /**
  * isns_query_take_targets - return the target list in the form of a SendTargets result (see
@@ -136,4 +136,4 @@ const struct isns_visit_summary *isns_visit_summary(const struct isns_visit *vis
  * Call it once, after ISNS_QUERY_FINISH. The caller frees the list. Returns NULL if the query only
  * deregistered the node.
  */
-struct iscsi_discovery *isns_visit_take_targets(struct isns_visit *visit);
+struct iscsi_discovery *isns_query_take_targets(struct isns_query *query);

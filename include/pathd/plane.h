@@ -40,7 +40,7 @@ struct sd_event;
 #define PLANE_SENSE_MAX 252
 #define PLANE_CDB_MAX 32
 #define PLANE_SESSIONS_MAX 8192 /* exclusive upper bound of session_id */
-#define PLANE_LOST_MAX 64 /* pathd's limit on LUNs listed by session_unacked_luns() */
+#define PLANE_UNACKED_LUNS_MAX 64 /* pathd's limit on LUNs listed by session_unacked_luns() */
 
 /**
  * plane_name_is_valid - check whether @name is a valid map name.
@@ -128,7 +128,7 @@ struct plane_session_stats {
 	uint64_t pings;
 	uint64_t aborts;
 	uint64_t digest_errors;
-	uint32_t lost_units; /* LUNs with unacknowledged writes from the last connection */
+	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
 	uint16_t time2wait_s; /* reconnect delay from the last Logout Response; 0: none */
 	/* Kernel data plane: a disk that is in use without a map on a session with maps; "": none. */
 	char plain_disk[32];
@@ -172,7 +172,7 @@ struct plane_login_events {
 
 /** Transport-level result of a command. */
 enum plane_outcome {
-	PLANE_OUTCOME_ANSWERED, /* the LUN responded: status and sense are valid */
+	PLANE_OUTCOME_RESPONSE, /* the LUN responded: status and sense are valid */
 	PLANE_OUTCOME_NOT_SENT, /* never sent: no session, or no free resources */
 	PLANE_OUTCOME_LOST,     /* the connection failed first: it may have been executed */
 	PLANE_OUTCOME_TIMEOUT,  /* aborted after timeout_ms: it may have been executed */
@@ -244,7 +244,7 @@ struct plane_path {
 };
 
 /** Properties of the LUN that the map exposes to its users. */
-struct plane_unit {
+struct plane_lun {
 	uint32_t block_size;      /* bytes; 512 .. 65536, a power of two */
 	uint64_t capacity_blocks;
 	bool read_only;
@@ -268,7 +268,7 @@ struct plane_map_config {
 	const char *name;     /* NBD export name, socket NAME.sock; [a-zA-Z0-9._-], < PLANE_NAME_MAX */
 	const char *alias;    /* second export name, or NULL */
 	const char *identity; /* WWID: third export name */
-	struct plane_unit unit;
+	struct plane_lun unit;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -331,12 +331,12 @@ struct plane_events {
 	 * published with a ->doubts of at least @doubts. Notifications for the sessions of one
 	 * target arrive in any order; the highest @doubts applies.
 	 */
-	void (*session_doubted)(void *owner, uint32_t session_id, uint64_t doubts);
+	void (*session_luns_suspect)(void *owner, uint32_t session_id, uint64_t doubts);
 	/** An I/O result needs the manager's attention: rule->events is set, or the path failed. */
-	void (*path_verdict)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+	void (*path_io_result)(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			     const struct dsm_rule *rule);
 	/** The map has no usable path left (true), or has one again (false). */
-	void (*map_starved)(void *owner, uint32_t map_id, bool starved);
+	void (*map_no_path_changed)(void *owner, uint32_t map_id, bool starved);
 	/** no_path_timeout_ms expired: the map fails I/O until a path recovers. */
 	void (*map_expired)(void *owner, uint32_t map_id);
 	/** The number of users of the map changed. */
@@ -349,7 +349,7 @@ struct plane_events {
 	/**
 	 * The map cannot be loaded as published, and the data plane will retry. Code 0: now loaded.
 	 */
-	void (*map_trouble)(void *owner, uint32_t map_id, const struct fault *fault);
+	void (*map_load_error)(void *owner, uint32_t map_id, const struct fault *fault);
 	/**
 	 * Something uses a disk of the map's LUN directly; @fault identifies the user. For a
 	 * ->shared map, this is reported only if it keeps a path out of the map. Code 0: the direct
@@ -357,7 +357,7 @@ struct plane_events {
 	 */
 	void (*map_shared)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() failed (-EBUSY: in use). The map is unchanged. */
-	void (*map_kept)(void *owner, uint32_t map_id, const struct fault *fault);
+	void (*map_remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** map_remove() has completed. */
 	void (*map_gone)(void *owner, uint32_t map_id);
 	/** Another program removed the device-mapper device. The data plane recreates it. */
@@ -365,7 +365,7 @@ struct plane_events {
 	/**
 	 * The session's unacknowledged writes could not be held, and are resent without a drain.
 	 */
-	void (*session_unheld)(void *owner, uint32_t session_id, const struct fault *fault);
+	void (*session_hold_failed)(void *owner, uint32_t session_id, const struct fault *fault);
 	/** A target port of another transport appeared after open(). See found(). */
 	void (*nexus_found)(void *owner, const struct plane_found *found);
 	/** The LUNs of an adopted SCSI nexus, or the kernel's view of an iSCSI nexus, changed. */
@@ -410,7 +410,7 @@ struct plane_ops {
 	bool knows_limits;
 
 	/** Maximum time it can hold unacknowledged writes; 0: until session_drained(). */
-	uint32_t holds_lost_ms;
+	uint32_t holds_unacked_ms;
 
 	/** Maximum time a login waits for map_ready(); 0: maps are ready once published. */
 	uint32_t map_ready_ms;
@@ -467,17 +467,17 @@ struct plane_ops {
 	 * execute the originals, or the manager has stopped waiting for that.
 	 * @lun: NULL for all LUNs
 	 */
-	void (*session_proven)(struct plane *plane, uint32_t session_id, uint32_t nexus,
+	void (*session_drained)(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			       const uint64_t *lun);
 
 	/**
-	 * Optional: the plane holds lost writes until session_proven(), however long that takes.
+	 * Optional: the plane holds lost writes until session_drained(), however long that takes.
 	 * If the engine's no-path policy fails them first, it holds all new writes to the map instead.
 	 * Units that lost writes with the session's last connection; valid from session_down() to
-	 * the next attach. Returns how many there are, of which @max (up to PLANE_LOST_MAX) are filled.
+	 * the next attach. Returns how many there are, of which @max (up to PLANE_UNACKED_LUNS_MAX) are filled.
 	 * Of more than that any unit may be one.
 	 */
-	size_t (*session_lost)(struct plane *plane, uint32_t session_id, uint64_t *luns,
+	size_t (*session_unacked_luns)(struct plane *plane, uint32_t session_id, uint64_t *luns,
 			       size_t max);
 
 	/**
@@ -489,7 +489,7 @@ struct plane_ops {
 	void (*session_barrier)(struct plane *plane, uint32_t session_id, uint64_t lun, bool out);
 
 	/** Start a LUN revalidation of the session's target. session_luns_suspect() follows. */
-	void (*session_doubt)(struct plane *plane, uint32_t session_id);
+	void (*session_revalidate)(struct plane *plane, uint32_t session_id);
 
 	/** Send one command; see struct plane_command. done() is always called, asynchronously. */
 	void (*execute)(struct plane *plane, struct plane_command *command);
@@ -529,7 +529,7 @@ struct plane_ops {
 	 * the session_logout() that follows; otherwise immediately. Without this call, a logout
 	 * preserves them for the next login.
 	 */
-	void (*session_forget)(struct plane *plane, uint32_t session_id);
+	void (*session_discard)(struct plane *plane, uint32_t session_id);
 	/**
 	 * Report each existing nexus once; called right after open(). The manager then calls
 	 * nexus_adopt() for those that it adopts, and adoption_end() once all of them are
@@ -557,12 +557,12 @@ struct plane_ops {
 	 * programs get no disk of its LUN that they do not already use. May block briefly if
 	 * @expected.
 	 */
-	void (*unit_expect)(struct plane *plane, const char *identity, bool expected);
+	void (*lun_expect)(struct plane *plane, const char *identity, bool expected);
 	/**
 	 * Abandon a pre-existing map that will never be published. It is removed by force together
 	 * with its last disk.
 	 */
-	void (*map_give_up)(struct plane *plane, const char *identity);
+	void (*map_abandon)(struct plane *plane, const char *identity);
 	/**
 	 * Get the name of the map with this WWID that existed before open(). False if there is
 	 * none.
@@ -574,7 +574,7 @@ struct plane_ops {
 	/**
 	 * Get the WWID of the map that existed before open() and has this LUN's disk; "" if none.
 	 */
-	void (*unit_map)(struct plane *plane, uint32_t session_id, uint64_t lun,
+	void (*lun_map_wwid)(struct plane *plane, uint32_t session_id, uint64_t lun,
 			 char identity[PLANE_NAME_MAX]);
 	/**
 	 * Is the LUN's disk in a map that cannot send I/O, because each of its paths is failed or belongs
@@ -582,7 +582,7 @@ struct plane_ops {
 	 */
 	bool (*unit_stalled)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Refresh the map's open count. map_clients() follows even if it is unchanged. */
-	void (*map_look)(struct plane *plane, uint32_t map_id);
+	void (*map_refresh_clients)(struct plane *plane, uint32_t map_id);
 	/**
 	 * Check whether a disk of the session is used outside a published map: mounted, or held by
 	 * LVM, ZFS or a pre-existing map. A plain open is not detected. Reads /sys and /proc.
@@ -617,21 +617,21 @@ struct plane_ops {
 	 */
 	size_t (*nexus_luns)(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
 	/** Delete the LUN's SCSI device. Commands submitted earlier do not recreate it. */
-	void (*unit_forget)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	void (*lun_delete)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Like lun_delete(), unless the device is in direct use. */
-	void (*unit_forget_unused)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	void (*lun_delete_unused)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** The LUN gets no map: let the host use its disk normally, until a map claims it. */
-	void (*unit_release)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	void (*lun_release)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Whether the device has disappeared after lun_delete(). */
-	bool (*unit_gone)(struct plane *plane, uint32_t session_id, uint64_t lun);
+	bool (*lun_is_gone)(struct plane *plane, uint32_t session_id, uint64_t lun);
 	/** Get the name of the session's SCSI host, such as "host7"; "" if there is none. */
 	void (*session_device)(struct plane *plane, uint32_t session_id, char name[32]);
 	/** Get the session's number in /sys/class/iscsi_session. False if it has none. */
 	bool (*session_sid)(struct plane *plane, uint32_t session_id, uint32_t *sid);
 	/** Get the path's device name, such as "sdb"; "" if there is none. */
-	void (*unit_device)(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32]);
+	void (*lun_device_name)(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32]);
 	/** Get udev's ID_SERIAL for the LUN; "" while it is unknown. */
-	void (*unit_identity)(struct plane *plane, uint32_t session_id, uint64_t lun,
+	void (*lun_udev_serial)(struct plane *plane, uint32_t session_id, uint64_t lun,
 			      char text[264]);
 	/** Get the map's device name, such as "dm-3"; "" if there is none. */
 	void (*map_device)(struct plane *plane, uint32_t map_id, char name[32]);

@@ -57,7 +57,7 @@ struct policy_path {
 struct policy_nexus_load {
 	uint32_t inflight;       /* commands queued or sent, and not yet completed */
 	uint64_t inflight_bytes; /* data length of these commands */
-	uint64_t answer_ns;      /* moving average of the command latency; 0: no sample yet */
+	uint64_t latency_ns;      /* moving average of the command latency; 0: no sample yet */
 };
 
 /** A path of the active group, as input to choose(). */

@@ -37,18 +37,18 @@ static inline uint16_t reservation_key_node(uint64_t key)
  * node ID 0, which no node uses. It blocks no node, and the reservation code does not treat it as a
  * foreign key.
  */
-#define RESERVATION_MARK_MASK 0xffff00000000ffff
-#define RESERVATION_MARK_BITS 0x706d000000000000
+#define RESERVATION_PROBE_KEY_MASK 0xffff00000000ffff
+#define RESERVATION_PROBE_KEY_BITS 0x706d000000000000
 
 /** Build a probe key. @host: 24 bits unique to this host; @number distinguishes its probe keys. */
-static inline uint64_t reservation_mark(uint32_t host, uint8_t number)
+static inline uint64_t reservation_probe_key(uint32_t host, uint8_t number)
 {
-	return RESERVATION_MARK_BITS | (uint64_t)(host & 0xffffff) << 24 | (uint64_t)number << 16;
+	return RESERVATION_PROBE_KEY_BITS | (uint64_t)(host & 0xffffff) << 24 | (uint64_t)number << 16;
 }
 
-static inline bool reservation_key_is_mark(uint64_t key)
+static inline bool reservation_key_is_probe(uint64_t key)
 {
-	return (key & RESERVATION_MARK_MASK) == RESERVATION_MARK_BITS;
+	return (key & RESERVATION_PROBE_KEY_MASK) == RESERVATION_PROBE_KEY_BITS;
 }
 
 /** The owner of a key, relative to the node whose key is @own. */

@@ -20,7 +20,7 @@ enum access_level access_decide(const struct access_rule *rule, const struct acc
 		member = member || peer->groups[i] == rule->group;
 	if (peer->uid == 0 || peer->uid == rule->daemon_uid || member)
 		return ACCESS_ALL;
-	return rule->others_read ? ACCESS_READ : ACCESS_NONE;
+	return rule->unprivileged_status ? ACCESS_READ : ACCESS_NONE;
 }
 
 /*
@@ -71,7 +71,7 @@ int access_of_socket(const struct access_rule *rule, int fd, enum access_level *
 	return 0;
 }
 
-void access_who(int fd, char text[ACCESS_WHO_SIZE])
+void access_describe_peer(int fd, char text[ACCESS_PEER_TEXT_SIZE])
 {
 	struct ucred credentials;
 	socklen_t length = sizeof(credentials);
@@ -79,7 +79,7 @@ void access_who(int fd, char text[ACCESS_WHO_SIZE])
 	char path[40];
 	FILE *file;
 
-	snprintf(text, ACCESS_WHO_SIZE, "somebody");
+	snprintf(text, ACCESS_PEER_TEXT_SIZE, "somebody");
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) < 0)
 		return;
 	snprintf(path, sizeof(path), "/proc/%d/comm", (int)credentials.pid);
@@ -92,5 +92,5 @@ void access_who(int fd, char text[ACCESS_WHO_SIZE])
 	for (char *at = name; *at; at++)
 		if (!isgraph((unsigned char)*at))
 			*at = '?';
-	snprintf(text, ACCESS_WHO_SIZE, "%s%suser %u", name, *name ? ", " : "", credentials.uid);
+	snprintf(text, ACCESS_PEER_TEXT_SIZE, "%s%suser %u", name, *name ? ", " : "", credentials.uid);
 }

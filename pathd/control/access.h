@@ -19,7 +19,7 @@ struct access_rule {
 	uid_t daemon_uid; /* has full access like root, since it controls the daemon anyway */
 	gid_t group;      /* valid when has_group */
 	bool has_group;
-	bool others_read;
+	bool unprivileged_status;
 };
 
 /** The peer's credentials, as reported by the kernel. */
@@ -34,7 +34,7 @@ struct access_peer {
  * access_decide - return the peer's access level. It has no side effects.
  *
  * Root, the daemon's user and members of the control group have full access. Other users have read
- * access if others_read is set.
+ * access if unprivileged_status is set.
  */
 enum access_level access_decide(const struct access_rule *rule, const struct access_peer *peer);
 
@@ -47,11 +47,11 @@ enum access_level access_decide(const struct access_rule *rule, const struct acc
 int access_of_socket(const struct access_rule *rule, int fd, enum access_level *level, uid_t *uid,
 		     struct fault *fault);
 
-#define ACCESS_WHO_SIZE 48
+#define ACCESS_PEER_TEXT_SIZE 48
 
 /**
  * access_describe_peer - describe the peer for log messages, as in "fence_pathd, user 0".
  *
  * The process name is not trustworthy, because a process can change it.
  */
-void access_who(int fd, char text[ACCESS_WHO_SIZE]);
+void access_describe_peer(int fd, char text[ACCESS_PEER_TEXT_SIZE]);

@@ -6,7 +6,7 @@
 
 #include "answer.h"
 
-static void put_remedy(struct json_object *object, const struct fault *fault)
+static void put_error_details(struct json_object *object, const struct fault *fault)
 {
 	const struct cause_row *row = cause_row(fault);
 
@@ -20,7 +20,7 @@ struct json_object *fault_json(const char *what, const struct fault *fault)
 	struct json_object *object = json_object_new_object();
 
 	put_text(object, "what", what);
-	put_remedy(object, fault);
+	put_error_details(object, fault);
 	put_number(object, "code", (uint64_t)-fault->code);
 	return object;
 }
@@ -31,7 +31,7 @@ struct json_object *fault_parameters(const char *kind, const char *what, const s
 	const char *error = cause_row(fault)->error;
 
 	put_text(object, "what", what);
-	put_remedy(object, fault);
+	put_error_details(object, fault);
 	if (strcmp(error, "NotFound") == 0)
 		put_text(object, "kind", kind);
 	if (strcmp(error, "Failed") == 0)

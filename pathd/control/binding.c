@@ -12,7 +12,7 @@ static void change(struct call *call, bool bound)
 	struct fault fault = { 0 };
 
 	if ((map != NULL) == call_flag(call, "everything")) {
-		call_refuse(call, "map", map ? "excludes everything" : "is missing", "");
+		call_invalid_parameter(call, "map", map ? "excludes everything" : "is missing", "");
 		return;
 	}
 	reply = call_await_parts(call, "map", what, "results");

@@ -21,7 +21,7 @@ struct call {
 	struct control *control;
 	struct client *client; /* NULL: oneway call, or the client disconnected */
 	struct varlink_call request;
-	char oneway_caller[ACCESS_WHO_SIZE]; /* a oneway call has no client to query later */
+	char oneway_caller[ACCESS_PEER_TEXT_SIZE]; /* a oneway call has no client to query later */
 
 	/* State of the awaited manager command. */
 	const char *kind;
@@ -55,7 +55,7 @@ struct call *call_new(struct control *control, struct client *client, struct var
 	call->control = control;
 	call->client = request->oneway ? NULL : client;
 	if (request->oneway)
-		client_who(client, call->oneway_caller);
+		client_describe_peer(client, call->oneway_caller);
 	call->request = *request;
 	*request = (struct varlink_call){ 0 };
 	list_append(control_calls(control), &call->node);
@@ -80,7 +80,7 @@ void call_orphan(struct call *call)
 
 void call_abandon(struct call *call)
 {
-	manager_forget(control_manager(call->control), call);
+	manager_cancel_replies(control_manager(call->control), call);
 	call->client = NULL;
 	call_free(call);
 }
@@ -100,12 +100,12 @@ struct control *call_control(const struct call *call)
 	return call->control;
 }
 
-void call_who(const struct call *call, char text[ACCESS_WHO_SIZE])
+void call_describe_peer(const struct call *call, char text[ACCESS_PEER_TEXT_SIZE])
 {
 	if (call->client)
-		client_who(call->client, text);
+		client_describe_peer(call->client, text);
 	else
-		memcpy(text, call->oneway_caller, ACCESS_WHO_SIZE);
+		memcpy(text, call->oneway_caller, ACCESS_PEER_TEXT_SIZE);
 }
 
 /* ---- parameters ---- */
@@ -143,7 +143,7 @@ bool call_number(struct call *call, const char *name, int64_t least, int64_t mos
 		return true;
 	if (number < least || number > most) {
 		snprintf(allowed, sizeof(allowed), "%" PRId64 " to %" PRId64, least, most);
-		call_refuse(call, name, "is out of range", allowed);
+		call_invalid_parameter(call, name, "is out of range", allowed);
 		return false;
 	}
 	*out = number;
@@ -156,7 +156,7 @@ bool call_texts(struct call *call, const char *name, const char **out, size_t *c
 
 	*count = array ? json_object_array_length(array) : 0;
 	if (*count > CALL_TEXTS_MAX) {
-		call_refuse(call, name, "has too many elements", "0 to 64");
+		call_invalid_parameter(call, name, "has too many elements", "0 to 64");
 		return false;
 	}
 	for (size_t i = 0; i < *count; i++)
@@ -166,7 +166,7 @@ bool call_texts(struct call *call, const char *name, const char **out, size_t *c
 
 /* ---- replies ---- */
 
-static void send_answer(struct call *call, struct json_object *parameters, const char *error,
+static void send_reply(struct call *call, struct json_object *parameters, const char *error,
 			bool continues)
 {
 	size_t length = 0;
@@ -180,11 +180,11 @@ static void send_answer(struct call *call, struct json_object *parameters, const
 	client_send(call->client, bytes, length, continues);
 }
 
-static void end(struct call *call, struct json_object *parameters, const char *error)
+static void finish_call(struct call *call, struct json_object *parameters, const char *error)
 {
 	struct client *client = call->client;
 
-	send_answer(call, parameters, error, false);
+	send_reply(call, parameters, error, false);
 	call_free(call);
 	if (client)
 		client_call_ended(client);
@@ -192,7 +192,7 @@ static void end(struct call *call, struct json_object *parameters, const char *e
 
 void call_reply(struct call *call, struct json_object *parameters)
 {
-	end(call, parameters, NULL);
+	finish_call(call, parameters, NULL);
 }
 
 void call_reply_with(struct call *call, const char *name, struct json_object *value)
@@ -205,7 +205,7 @@ void call_reply_with(struct call *call, const char *name, struct json_object *va
 
 bool call_continue(struct call *call, struct json_object *parameters)
 {
-	send_answer(call, parameters, NULL, true);
+	send_reply(call, parameters, NULL, true);
 	return call->client && client_unsent(call->client) <= CONTROL_UNSENT_MAX;
 }
 
@@ -226,10 +226,10 @@ void call_service_error(struct call *call, const char *error, struct json_object
 	char name[ERROR_NAME_MAX];
 
 	snprintf(name, sizeof(name), "%s.%s", SERVICE_INTERFACE, error);
-	end(call, parameters, name);
+	finish_call(call, parameters, name);
 }
 
-void call_refuse(struct call *call, const char *parameter, const char *reason, const char *allowed)
+void call_invalid_parameter(struct call *call, const char *parameter, const char *reason, const char *allowed)
 {
 	struct json_object *parameters = json_object_new_object();
 
@@ -244,7 +244,7 @@ void call_fault(struct call *call, const char *kind, const char *what, const str
 	char name[ERROR_NAME_MAX];
 
 	snprintf(name, sizeof(name), "%s.%s", CONTROL_INTERFACE, cause_row(fault)->error);
-	end(call, fault_parameters(kind, what, fault), name);
+	finish_call(call, fault_parameters(kind, what, fault), name);
 }
 
 void call_slow_subscriber(struct call *call)
@@ -253,7 +253,7 @@ void call_slow_subscriber(struct call *call)
 
 	if (call->client)
 		client_drop_unsent(call->client);
-	fault_because(&fault, CAUSE_SLOW_SUBSCRIBER, -ENOBUFS,
+	fault_set_cause(&fault, CAUSE_SLOW_SUBSCRIBER, -ENOBUFS,
 		      "the subscriber does not read its events fast enough");
 	call_fault(call, "events", "subscription", &fault);
 }

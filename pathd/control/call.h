@@ -40,7 +40,7 @@ struct manager *call_manager(const struct call *call);
 struct control *call_control(const struct call *call);
 
 /** call_describe_peer - describe the client for log messages, like access_describe_peer(). */
-void call_who(const struct call *call, char text[ACCESS_WHO_SIZE]);
+void call_describe_peer(const struct call *call, char text[ACCESS_PEER_TEXT_SIZE]);
 
 /* ---- parameters; their names and types are already validated ---- */
 
@@ -98,7 +98,7 @@ bool call_continue_text(struct call *call, const char *message, size_t length);
  * call_invalid_parameter - finish the call with an InvalidParameter error.
  * @allowed: the valid values, separated by ", ", or ""
  */
-void call_refuse(struct call *call, const char *parameter, const char *reason, const char *allowed);
+void call_invalid_parameter(struct call *call, const char *parameter, const char *reason, const char *allowed);
 
 /**
  * call_fault - finish the call with the Varlink error that corresponds to @fault.

@@ -33,7 +33,7 @@ struct client {
 	struct list chunks;
 	size_t unsent;
 	bool again;     /* process buffered input in the next round */
-	bool ended;     /* no more input will arrive */
+	bool input_closed;     /* no more input will arrive */
 	bool finishing; /* close once all output is sent */
 	bool broken;    /* close now */
 };
@@ -46,17 +46,17 @@ static void chunk_free(struct client *client, struct chunk *chunk)
 	free(chunk);
 }
 
-static void go_on_later(struct client *client)
+static void resume_next_round(struct client *client)
 {
 	client->again = true;
-	control_round_soon(client->control);
+	control_schedule_round(client->control);
 }
 
 static void set_interest(struct client *client)
 {
 	uint32_t events = 0;
 
-	if (!client->call && !client->ended && !client->finishing &&
+	if (!client->call && !client->input_closed && !client->finishing &&
 	    client->unsent < CONTROL_UNSENT_MAX)
 		events |= EPOLLIN;
 	if (client->unsent > 0)
@@ -85,7 +85,7 @@ static void flush(struct client *client)
 	}
 }
 
-static void fill(struct client *client)
+static void receive_input(struct client *client)
 {
 	struct fault fault = { 0 };
 	size_t space;
@@ -93,14 +93,14 @@ static void fill(struct client *client)
 	char *bytes = varlink_input_space(&client->input, &space, &fault);
 
 	if (!bytes) {
-		dispatch_refuse(client, &fault);
+		dispatch_protocol_error(client, &fault);
 		return;
 	}
 	count = recv(client->fd, bytes, space, MSG_DONTWAIT);
 	if (count > 0)
 		varlink_input_added(&client->input, (size_t)count);
 	else if (count == 0)
-		client->ended = true;
+		client->input_closed = true;
 	else if (errno != EAGAIN && errno != EINTR)
 		client->broken = true;
 }
@@ -109,7 +109,7 @@ static void fill(struct client *client)
  * Dispatch buffered messages until a call has to wait or the per-wakeup limit is reached. Returns
  * true if more messages may be ready.
  */
-static bool take_messages(struct client *client)
+static bool dispatch_buffered(struct client *client)
 {
 	const char *message;
 	size_t length;
@@ -126,30 +126,30 @@ static bool take_messages(struct client *client)
 	return true;
 }
 
-static void work(struct client *client, bool hung_up)
+static void process_client(struct client *client, bool hung_up)
 {
 	bool more;
 	bool blocked;
 
 	flush(client);
-	more = take_messages(client);
+	more = dispatch_buffered(client);
 	blocked = client->unsent >= CONTROL_UNSENT_MAX;
 	flush(client);
 	more = more || (blocked && client->unsent < CONTROL_UNSENT_MAX);
-	if (!more && !client->call && client->unsent == 0 && (client->ended || client->finishing))
+	if (!more && !client->call && client->unsent == 0 && (client->input_closed || client->finishing))
 		client->broken = true;
 	/*
 	 * After a hangup, close without sending the replies, but first process the calls already
 	 * received.
 	 */
-	if (hung_up && client->ended && !more)
+	if (hung_up && client->input_closed && !more)
 		client->broken = true;
 	if (client->broken) {
-		control_client_gone(client->control, client);
+		control_remove_client(client->control, client);
 		return;
 	}
 	if (more)
-		go_on_later(client);
+		resume_next_round(client);
 	set_interest(client);
 }
 
@@ -159,12 +159,12 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 	const bool hung_up = revents & (EPOLLHUP | EPOLLERR);
 
 	sd_event_source_set_priority(source, SD_EVENT_PRIORITY_NORMAL);
-	control_round_soon(client->control);
+	control_schedule_round(client->control);
 	if ((revents & EPOLLIN) || (hung_up && !client->call))
-		fill(client);
+		receive_input(client);
 	else if (hung_up)
-		client->ended = true;
-	work(client, hung_up);
+		client->input_closed = true;
+	process_client(client, hung_up);
 	return 0;
 }
 
@@ -175,7 +175,7 @@ void client_round(struct client *client)
 	client->again = false;
 	sd_event_source_set_priority(client->io, SD_EVENT_PRIORITY_NORMAL - 1);
 	if (again)
-		work(client, false);
+		process_client(client, false);
 }
 
 int client_new(struct control *control, int fd, enum access_level access, struct list *client_list,
@@ -229,9 +229,9 @@ enum access_level client_access(const struct client *client)
 	return client->access;
 }
 
-void client_who(const struct client *client, char text[ACCESS_WHO_SIZE])
+void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEXT_SIZE])
 {
-	access_who(client->fd, text);
+	access_describe_peer(client->fd, text);
 }
 
 void client_send(struct client *client, char *bytes, size_t length, bool droppable)
@@ -242,7 +242,7 @@ void client_send(struct client *client, char *bytes, size_t length, bool droppab
 		free(bytes);
 		free(chunk);
 		client->finishing = true; /* a reply was lost, so do not leave the client waiting */
-		go_on_later(client);
+		resume_next_round(client);
 		return;
 	}
 	*chunk = (struct chunk){ .length = length, .droppable = droppable, .bytes = bytes };
@@ -275,12 +275,12 @@ void client_call_begun(struct client *client, struct call *call)
 void client_call_ended(struct client *client)
 {
 	client->call = NULL;
-	go_on_later(client);
+	resume_next_round(client);
 	set_interest(client);
 }
 
 void client_finish(struct client *client)
 {
 	client->finishing = true;
-	go_on_later(client);
+	resume_next_round(client);
 }

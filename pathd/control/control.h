@@ -18,9 +18,9 @@ struct sd_event;
 /**
  * control_open - create the socket and start serving calls.
  * @event, @manager: must outlive the server
- * @config: run_dir and others_read are read only here
+ * @config: run_dir and unprivileged_status are read only here
  *
- * A stale socket file is replaced. The socket's mode is 0660, or 0666 with others_read. This
+ * A stale socket file is replaced. The socket's mode is 0660, or 0666 with unprivileged_status. This
  * function may block briefly.
  *
  * Returns 0 and sets *out, or a negative errno in @fault: -EADDRINUSE if another daemon is

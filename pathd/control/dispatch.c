@@ -17,7 +17,7 @@
 #include "service.h"
 #include "varlink-idl.h"
 
-static void refuse_text(struct call *call, const char *error, const char *name, const char *value)
+static void reply_service_error(struct call *call, const char *error, const char *name, const char *value)
 {
 	struct json_object *parameters = json_object_new_object();
 
@@ -29,7 +29,7 @@ static void deny(struct call *call, const char *method)
 {
 	struct fault fault = { 0 };
 
-	fault_because(&fault, CAUSE_NOT_IN_GROUP, -EPERM,
+	fault_set_cause(&fault, CAUSE_NOT_IN_GROUP, -EPERM,
 		      "permission denied: the caller is neither root nor in the control group");
 	call_fault(call, "method", method, &fault);
 }
@@ -47,24 +47,24 @@ static bool allowed(const struct client *client, const struct method *method)
 	return false;
 }
 
-static void call_ours(struct control *control, struct client *client, struct call *call,
+static void dispatch_pathd_method(struct control *control, struct client *client, struct call *call,
 		      const struct varlink_call *request)
 {
 	const char *name = varlink_call_name(request);
 	const struct idl_method *description = idl_method_find(control_idl(control), name);
 	const struct method *method = method_find(name);
-	struct idl_complaint complaint;
+	struct idl_violation violation;
 
 	if (!description || !method) {
-		refuse_text(call, "MethodNotFound", "method", request->method);
+		reply_service_error(call, "MethodNotFound", "method", request->method);
 		return;
 	}
 	if (!allowed(client, method)) {
 		deny(call, name);
 		return;
 	}
-	if (idl_check(&description->in, call_parameters(call), &complaint) < 0) {
-		call_refuse(call, complaint.parameter, complaint.reason, complaint.allowed);
+	if (idl_check(&description->in, call_parameters(call), &violation) < 0) {
+		call_invalid_parameter(call, violation.parameter, violation.reason, violation.allowed);
 		return;
 	}
 	if (method->stream && !request->more) {
@@ -74,7 +74,7 @@ static void call_ours(struct control *control, struct client *client, struct cal
 	method->handle(call);
 }
 
-void dispatch_refuse(struct client *client, const struct fault *fault)
+void dispatch_protocol_error(struct client *client, const struct fault *fault)
 {
 	struct json_object *parameters = json_object_new_object();
 	size_t length = 0;
@@ -98,7 +98,7 @@ void dispatch_message(struct control *control, struct client *client, const char
 	struct call *call;
 
 	if (varlink_call_parse(message, length, &parsed, &fault) < 0) {
-		dispatch_refuse(client, &fault);
+		dispatch_protocol_error(client, &fault);
 		return;
 	}
 	/*
@@ -112,17 +112,17 @@ void dispatch_message(struct control *control, struct client *client, const char
 		varlink_call_free(&parsed);
 		client_finish(client);
 	} else if (request.upgrade) {
-		call_refuse(call, "upgrade", "is not offered", "");
+		call_invalid_parameter(call, "upgrade", "is not offered", "");
 	} else if (varlink_call_interface_is(&request, SERVICE_INTERFACE)) {
 		service_handle(call, &request);
 	} else if (varlink_call_interface_is(&request, CONTROL_INTERFACE)) {
-		call_ours(control, client, call, &request);
+		dispatch_pathd_method(control, client, call, &request);
 	} else {
 		char interface[128];
 
 		snprintf(interface, sizeof(interface), "%.*s", (int)request.interface_length,
 			 request.method);
-		refuse_text(call, "InterfaceNotFound", "interface", interface);
+		reply_service_error(call, "InterfaceNotFound", "interface", interface);
 	}
 	varlink_call_free(&request);
 }

@@ -52,7 +52,7 @@ static const char *level_name(enum manager_event_level level)
 	return "info";
 }
 
-static bool wanted(const struct subscriber *subscriber, const char *noun)
+static bool matches_filter(const struct subscriber *subscriber, const char *noun)
 {
 	for (size_t i = 0; i < subscriber->noun_count; i++)
 		if (strcmp(subscriber->nouns[i], noun) == 0)
@@ -86,14 +86,14 @@ static const struct event_message *format_event(struct control *control,
 						const struct manager_event *event)
 {
 	struct event_message *message = control_event_message(control);
-	struct json_object *answer;
+	struct json_object *reply;
 
 	if (message->text && message->sequence == event->sequence)
 		return message;
 	free(message->text);
-	answer = json_object_new_object();
-	put(answer, "event", event_json(event));
-	message->text = varlink_reply_format(answer, NULL, true, &message->length);
+	reply = json_object_new_object();
+	put(reply, "event", event_json(event));
+	message->text = varlink_reply_format(reply, NULL, true, &message->length);
 	message->sequence = event->sequence;
 	return message;
 }
@@ -103,7 +103,7 @@ static void on_event(void *owner, const struct manager_event *event)
 	struct subscriber *subscriber = owner;
 	const struct event_message *message;
 
-	if (subscriber->slow || !wanted(subscriber, event->noun))
+	if (subscriber->slow || !matches_filter(subscriber, event->noun))
 		return;
 	message = format_event(call_control(subscriber->call), event);
 	if (!message->text ||
@@ -113,7 +113,7 @@ static void on_event(void *owner, const struct manager_event *event)
 	}
 }
 
-static int on_end(sd_event_source *source, void *owner)
+static int on_slow_subscriber(sd_event_source *source, void *owner)
 {
 	struct subscriber *subscriber = owner;
 	struct call *call = subscriber->call;
@@ -131,12 +131,12 @@ static void on_orphaned(struct call *call, void *owner)
 	call_reply(call, NULL);
 }
 
-static int begin(struct subscriber *subscriber, uint64_t after, struct fault *fault)
+static int start_subscription(struct subscriber *subscriber, uint64_t after, struct fault *fault)
 {
 	struct call *call = subscriber->call;
 	struct control *control = call_control(call);
 	int result =
-		sd_event_add_defer(control_event(control), &subscriber->end, on_end, subscriber);
+		sd_event_add_defer(control_event(control), &subscriber->end, on_slow_subscriber, subscriber);
 
 	if (result >= 0)
 		result = sd_event_source_set_enabled(subscriber->end, SD_EVENT_OFF);
@@ -162,7 +162,7 @@ static void on_subscribe(struct call *call)
 	if (!call_number(call, "after", 0, INT64_MAX, &after))
 		return;
 	if (subscribers_count(control) >= CONTROL_SUBSCRIBERS_MAX) {
-		fault_because(&fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
+		fault_set_cause(&fault, CAUSE_TOO_MANY_SUBSCRIBERS, -ENOSPC,
 			      "there are %d subscribers already", CONTROL_SUBSCRIBERS_MAX);
 		call_fault(call, "events", "subscription", &fault);
 		return;
@@ -180,13 +180,13 @@ static void on_subscribe(struct call *call)
 		return;
 	}
 	list_append(control_subscribers(control), &subscriber->node);
-	if (begin(subscriber, after < 0 ? UINT64_MAX : (uint64_t)after, &fault) < 0) {
+	if (start_subscription(subscriber, after < 0 ? UINT64_MAX : (uint64_t)after, &fault) < 0) {
 		subscriber_free(subscriber);
 		call_fault(call, "events", "subscription", &fault);
 	}
 }
 
-void subscribers_end(struct control *control)
+void subscribers_cancel_all(struct control *control)
 {
 	struct list *all = control_subscribers(control);
 

@@ -24,7 +24,7 @@ static bool read_key(struct call *call, struct secret *out)
 	explicit_bzero(text, strlen(text));
 	if (code == 0 && out->length >= KEY_MIN)
 		return true;
-	call_refuse(call, "key", code < 0 ? fault.text : "is too short", "16 to 255 bytes");
+	call_invalid_parameter(call, "key", code < 0 ? fault.text : "is too short", "16 to 255 bytes");
 	return false;
 }
 

@@ -42,13 +42,13 @@ bool secret_read(struct call *call, struct json_object *object, const char *name
 			      &fault);
 	explicit_bzero(bytes, length);
 	if (result < 0)
-		call_refuse(call, parameter, fault.text, "");
+		call_invalid_parameter(call, parameter, fault.text, "");
 	return result == 0;
 }
 
-static bool refuse(struct call *call, const char *parameter, const char *reason)
+static bool reject_parameter(struct call *call, const char *parameter, const char *reason)
 {
-	call_refuse(call, parameter, reason, "");
+	call_invalid_parameter(call, parameter, reason, "");
 	return false;
 }
 
@@ -69,16 +69,16 @@ static bool read_auth(struct call *call, struct json_object *options, struct log
 	const bool chap = manager->auth == STORE_AUTH_CHAP || mutual;
 
 	if (chap && !has_secret)
-		return refuse(call, "options.secret", "is missing: CHAP needs it");
+		return reject_parameter(call, "options.secret", "is missing: CHAP needs it");
 	if (!chap && (manager->user || has_secret))
-		return refuse(call, "options.auth",
+		return reject_parameter(call, "options.auth",
 			      "is not chap or mutual_chap: user and secret need it");
 	if (mutual && !has_target_secret)
-		return refuse(call, "options.target_secret", "is missing: mutual CHAP needs it");
+		return reject_parameter(call, "options.target_secret", "is missing: mutual CHAP needs it");
 	if (manager->one_way && manager->auth != STORE_AUTH_CHAP)
-		return refuse(call, "options.auth", "is not chap: one_way needs it");
+		return reject_parameter(call, "options.auth", "is not chap: one_way needs it");
 	if (!mutual && (manager->target_user || has_target_secret))
-		return refuse(call, "options.auth",
+		return reject_parameter(call, "options.auth",
 			      "is not mutual_chap: target_user and target_secret need it");
 	if (!secret_read(call, options, "secret", "options.secret", &out->secret) ||
 	    !secret_read(call, options, "target_secret", "options.target_secret",
@@ -105,7 +105,7 @@ static bool read_number(struct call *call, struct json_object *options, const ch
 		return true;
 	snprintf(parameter, sizeof(parameter), "options.%s", name);
 	snprintf(allowed, sizeof(allowed), "%lld to %lld", (long long)least, (long long)most);
-	call_refuse(call, parameter, "is out of range", allowed);
+	call_invalid_parameter(call, parameter, "is out of range", allowed);
 	return false;
 }
 

@@ -25,12 +25,12 @@ void call_reply_map(struct call *call, const char *name)
 {
 	struct manager *manager = call_manager(call);
 	struct json_object *maps = manager_describe_maps(manager, name);
-	struct json_object *answer = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
 
-	put(answer, "map", json_object_get(json_object_array_get_idx(maps, 0)));
-	put(answer, "paths", manager_describe_paths(manager, name, -1));
+	put(parameters, "map", json_object_get(json_object_array_get_idx(maps, 0)));
+	put(parameters, "paths", manager_describe_paths(manager, name, -1));
 	json_object_put(maps);
-	call_reply(call, answer);
+	call_reply(call, parameters);
 }
 
 static void on_get(struct call *call)
@@ -66,7 +66,7 @@ static void on_alias(struct call *call)
 
 	manager_status(call_manager(call), &status);
 	if (alias && strcmp(status.plane, "kernel") == 0)
-		fault_because(&fault, CAUSE_ENGINE_ONLY, -EOPNOTSUPP,
+		fault_set_cause(&fault, CAUSE_ENGINE_ONLY, -EOPNOTSUPP,
 			      "a device has one name: an alias is for NBD clients, which the "
 			      "engine plane serves; `pathctl map rename` changes the name");
 	else
@@ -115,16 +115,16 @@ static void on_set(struct call *call)
 		options.no_path_timeout_ms = (uint32_t)timeout_ms;
 	}
 	if ((no_path_name && strcmp(no_path_name, "timeout") == 0) != (timeout_ms > 0)) {
-		call_refuse(call, "no_path_timeout_ms",
+		call_invalid_parameter(call, "no_path_timeout_ms",
 			    "goes with no_path=timeout, and only with it", "");
 		return;
 	}
 	if (options.queueing && (options.failback || no_path_name)) {
-		call_refuse(call, "queueing", "excludes failback and no_path", "");
+		call_invalid_parameter(call, "queueing", "excludes failback and no_path", "");
 		return;
 	}
 	if (!options.failback && !no_path_name && !options.queueing) {
-		call_refuse(call, "failback", "is missing, and so is no_path", "");
+		call_invalid_parameter(call, "failback", "is missing, and so is no_path", "");
 		return;
 	}
 
@@ -178,7 +178,7 @@ static void on_forget(struct call *call)
 	const struct manager_reply reply = call_await(call, "map", map);
 	struct fault fault = { 0 };
 
-	if (manager_map_forget(call_manager(call), map, call_flag(call, "force"), &reply, &fault) <
+	if (manager_map_purge(call_manager(call), map, call_flag(call, "force"), &reply, &fault) <
 	    0)
 		call_fault(call, "map", map, &fault);
 }

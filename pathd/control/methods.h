@@ -15,7 +15,7 @@ extern const struct method methods_session[];
 extern const struct method methods_persistent[];
 extern const struct method methods_map[];
 extern const struct method methods_path[];
-extern const struct method methods_unit[];
+extern const struct method methods_lun[];
 extern const struct method methods_policy[];
 extern const struct method methods_node[];
 extern const struct method methods_status[];

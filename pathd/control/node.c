@@ -37,60 +37,60 @@ static const char *ids_source_name(enum manager_ids_source source)
 /*
  * Add this node's reservation key. It is empty unless both the cluster ID and the node ID are set.
  */
-static void put_key(struct json_object *answer, const struct manager_node_ids *ids)
+static void put_key(struct json_object *parameters, const struct manager_node_ids *ids)
 {
 	char text[RESERVATION_KEY_TEXT_SIZE] = "";
 
 	if (manager_ids_key(ids) != 0)
 		reservation_key_format(manager_ids_key(ids), text);
-	put_text(answer, "key", text);
+	put_text(parameters, "key", text);
 }
 
-static void put_ids(struct json_object *answer, const struct manager_node_ids *ids)
+static void put_ids(struct json_object *parameters, const struct manager_node_ids *ids)
 {
 	char cluster_id[RESERVATION_KEY_TEXT_SIZE] = "";
 
 	if (ids->cluster_id != 0)
 		snprintf(cluster_id, sizeof(cluster_id), "%012" PRIx64, ids->cluster_id);
-	put_text(answer, "cluster_id", cluster_id);
+	put_text(parameters, "cluster_id", cluster_id);
 	if (ids->node_id != 0)
-		put_number(answer, "node_id", ids->node_id);
-	put_key(answer, ids);
-	put_text(answer, "ids_source", ids_source_name(ids->source));
+		put_number(parameters, "node_id", ids->node_id);
+	put_key(parameters, ids);
+	put_text(parameters, "ids_source", ids_source_name(ids->source));
 }
 
 static void on_get(struct call *call)
 {
 	struct manager *manager = call_manager(call);
 	struct manager_node_ids ids;
-	struct json_object *answer = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
 
-	put_text(answer, "name", manager_node_name(manager));
-	put_text(answer, "source", source_name(manager_node_name_source(manager)));
+	put_text(parameters, "name", manager_node_name(manager));
+	put_text(parameters, "source", source_name(manager_node_name_source(manager)));
 	manager_node_ids(manager, &ids);
-	put_ids(answer, &ids);
-	call_reply(call, answer);
+	put_ids(parameters, &ids);
+	call_reply(call, parameters);
 }
 
-static void reply_set(struct call *call, struct json_object *answer)
+static void reply_set(struct call *call, struct json_object *parameters)
 {
 	if (!call_changed(call))
-		put_text(answer, "unchanged", "the node is so already");
-	call_reply(call, answer);
+		put_text(parameters, "unchanged", "the node is so already");
+	call_reply(call, parameters);
 }
 
-static void answer_name(struct call *call)
+static void reply_name(struct call *call)
 {
-	struct json_object *answer = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
 
-	put_text(answer, "name", manager_node_name(call_manager(call)));
-	reply_set(call, answer);
+	put_text(parameters, "name", manager_node_name(call_manager(call)));
+	reply_set(call, parameters);
 }
 
 static void on_set_name(struct call *call)
 {
 	const char *name = call_text(call, "name");
-	const struct manager_reply reply = call_await_then(call, "node", name, answer_name);
+	const struct manager_reply reply = call_await_then(call, "node", name, reply_name);
 	struct fault fault = { 0 };
 
 	if (manager_node_set_name(call_manager(call), name, &reply, &fault) < 0)
@@ -113,19 +113,19 @@ static void on_set_target_secret(struct call *call)
 		call_fault(call, "node", "target secret", &fault);
 }
 
-static void answer_key(struct call *call)
+static void reply_key(struct call *call)
 {
-	struct json_object *answer = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
 	struct manager_node_ids ids;
 
 	manager_node_ids(call_manager(call), &ids);
-	put_key(answer, &ids);
-	reply_set(call, answer);
+	put_key(parameters, &ids);
+	reply_set(call, parameters);
 }
 
 static void on_set_ids(struct call *call)
 {
-	const struct manager_reply reply = call_await_then(call, "node", "ids", answer_key);
+	const struct manager_reply reply = call_await_then(call, "node", "ids", reply_key);
 	const char *text = call_text(call, "cluster_id");
 	struct fault fault = { 0 };
 	uint64_t cluster_id = 0;
@@ -134,10 +134,10 @@ static void on_set_ids(struct call *call)
 	if (!call_number(call, "node_id", 1, UINT16_MAX, &node_id))
 		return;
 	if (text && reservation_cluster_parse(text, &cluster_id, NULL) < 0)
-		call_refuse(call, "cluster_id", "is not a cluster id",
+		call_invalid_parameter(call, "cluster_id", "is not a cluster id",
 			    "12 hexadecimal digits, not all 0");
 	else if (!text && node_id == 0)
-		call_refuse(call, "cluster_id", "is missing, and so is node_id", "");
+		call_invalid_parameter(call, "cluster_id", "is missing, and so is node_id", "");
 	else if (manager_node_set_ids(call_manager(call), cluster_id, (uint16_t)node_id, &reply,
 				      &fault) < 0)
 		call_fault(call, "node", "ids", &fault);

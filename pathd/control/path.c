@@ -12,7 +12,7 @@
 #include "methods.h"
 #include "paths.h"
 
-struct wanted {
+struct lookup {
 	const char *name; /* SESSION:LUN, PORTAL/LUN, or an ID */
 	uint32_t id;
 	enum manager_path_state state;
@@ -21,10 +21,10 @@ struct wanted {
 };
 
 /* Match a name of the form PORTAL/LUN. The default port may be omitted. */
-static bool is_at(const struct manager_path_view *view, const char *name)
+static bool matches_portal_and_lun(const struct manager_path_view *view, const char *name)
 {
 	const char *slash = strrchr(name, '/');
-	struct iscsi_address wanted, address;
+	struct iscsi_address lookup, address;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	char lun[16];
 
@@ -32,47 +32,47 @@ static bool is_at(const struct manager_path_view *view, const char *name)
 	if (!slash || strcmp(slash + 1, lun) != 0 || (size_t)(slash - name) >= sizeof(portal))
 		return false;
 	snprintf(portal, sizeof(portal), "%.*s", (int)(slash - name), name);
-	return iscsi_address_parse(portal, &wanted, NULL) == 0 &&
+	return iscsi_address_parse(portal, &lookup, NULL) == 0 &&
 	       iscsi_address_parse(view->portal, &address, NULL) == 0 &&
-	       iscsi_address_equal(&wanted, &address);
+	       iscsi_address_equal(&lookup, &address);
 }
 
 static void find_path(void *owner, const struct manager_path_view *view)
 {
-	struct wanted *wanted = owner;
-	const size_t length = strlen(wanted->found);
+	struct lookup *lookup = owner;
+	const size_t length = strlen(lookup->found);
 	char id[16];
 
 	snprintf(id, sizeof(id), "%u", view->id);
-	if (strcmp(wanted->name, view->name) != 0 && strcmp(wanted->name, id) != 0 &&
-	    !is_at(view, wanted->name))
+	if (strcmp(lookup->name, view->name) != 0 && strcmp(lookup->name, id) != 0 &&
+	    !matches_portal_and_lun(view, lookup->name))
 		return;
-	wanted->id = view->id;
-	wanted->state = view->state;
-	wanted->count++;
-	snprintf(wanted->found + length, sizeof(wanted->found) - length, "%s%s%s%s",
+	lookup->id = view->id;
+	lookup->state = view->state;
+	lookup->count++;
+	snprintf(lookup->found + length, sizeof(lookup->found) - length, "%s%s%s%s",
 		 length > 0 ? ", " : "", view->name, *view->map ? " of map " : "", view->map);
 }
 
-static int find(struct manager *manager, const char *map, struct wanted *wanted, struct fault *fault)
+static int find(struct manager *manager, const char *map, struct lookup *lookup, struct fault *fault)
 {
-	manager_visit_paths(manager, map, find_path, wanted);
-	if (wanted->count == 0)
-		return fault_because(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %s%s%s", wanted->name,
+	manager_visit_paths(manager, map, find_path, lookup);
+	if (lookup->count == 0)
+		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %s%s%s", lookup->name,
 				     map ? " of map " : "", map ? map : "");
-	if (wanted->count > 1)
-		return fault_set(fault, -EINVAL, "%s means several paths: %s", wanted->name, wanted->found);
+	if (lookup->count > 1)
+		return fault_set(fault, -EINVAL, "%s means several paths: %s", lookup->name, lookup->found);
 	return 0;
 }
 
 int path_by_name(struct manager *manager, const char *map, const char *path, uint32_t *path_id,
 		 struct fault *fault)
 {
-	struct wanted wanted = { .name = path };
-	const int code = find(manager, map, &wanted, fault);
+	struct lookup lookup = { .name = path };
+	const int code = find(manager, map, &lookup, fault);
 
 	if (code == 0)
-		*path_id = wanted.id;
+		*path_id = lookup.id;
 	return code;
 }
 
@@ -103,7 +103,7 @@ static void reply_unchanged(struct call *call, const char *why)
 static void on_fail(struct call *call)
 {
 	struct manager *manager = call_manager(call);
-	struct wanted path = { .name = call_text(call, "path") };
+	struct lookup path = { .name = call_text(call, "path") };
 	struct fault fault = { 0 };
 	const int code = find(manager, NULL, &path, &fault);
 
@@ -118,7 +118,7 @@ static void on_fail(struct call *call)
 static void on_reinstate(struct call *call)
 {
 	struct manager *manager = call_manager(call);
-	struct wanted path = { .name = call_text(call, "path") };
+	struct lookup path = { .name = call_text(call, "path") };
 	struct fault fault = { 0 };
 
 	if (find(manager, NULL, &path, &fault) < 0 || manager_path_reinstate(manager, path.id, &fault) < 0)

@@ -43,7 +43,7 @@ static bool read_setting(struct call *call, struct json_object *object, size_t i
 
 	if (weight && (number < 0 || number > UINT32_MAX)) {
 		snprintf(parameter, sizeof(parameter), "paths[%zu].weight", index);
-		call_refuse(call, parameter, "is out of range", "0 to 4294967295");
+		call_invalid_parameter(call, parameter, "is out of range", "0 to 4294967295");
 		return false;
 	}
 	*setting = (struct policy_path_setting){
@@ -65,7 +65,7 @@ static bool read_settings(struct call *call, struct policy_path_setting *setting
 
 	*count = paths ? json_object_array_length(paths) : 0;
 	if (*count > POLICY_PATHS_MAX) {
-		call_refuse(call, "paths", "has too many elements", "0 to 64");
+		call_invalid_parameter(call, "paths", "has too many elements", "0 to 64");
 		return false;
 	}
 	for (size_t i = 0; i < *count; i++)
@@ -110,7 +110,7 @@ static void on_set(struct call *call)
 		char reason[80];
 
 		snprintf(reason, sizeof(reason), "%.60s is not known", policy);
-		call_refuse(call, "policy", reason, policy_names());
+		call_invalid_parameter(call, "policy", reason, policy_names());
 		return;
 	}
 	if (!read_settings(call, settings, &count))
@@ -119,7 +119,7 @@ static void on_set(struct call *call)
 		if (failback_read(call, &failback))
 			set_failback(call);
 		else
-			call_refuse(call, "policy", "is missing, and so are paths and failback",
+			call_invalid_parameter(call, "policy", "is missing, and so are paths and failback",
 				    "");
 		return;
 	}

@@ -68,7 +68,7 @@ static void on_discover(struct call *call)
 		call_fault(call, "portal", portal, &fault);
 }
 
-static void on_pinged(void *owner, const struct manager_ping_answer *answer, const struct fault *fault)
+static void on_pinged(void *owner, const struct manager_ping_result *answer, const struct fault *fault)
 {
 	struct json_object *parameters;
 

@@ -33,7 +33,7 @@ static void on_list_fences(struct call *call)
 	struct fault fault = { 0 };
 
 	if (!fences) {
-		fault_because(&fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", map);
+		fault_set_cause(&fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", map);
 		call_fault(call, "map", map, &fault);
 		return;
 	}
@@ -42,7 +42,7 @@ static void on_list_fences(struct call *call)
 
 /* ---- changes ---- */
 
-static enum dsm_reservation_verb verb_of(const char *action)
+static enum dsm_reservation_op verb_of(const char *action)
 {
 	static const char *const names[] = {
 		[DSM_RESERVATION_JOIN] = "join",       [DSM_RESERVATION_UNFENCE] = "unfence",
@@ -54,7 +54,7 @@ static enum dsm_reservation_verb verb_of(const char *action)
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcmp(names[i], action) == 0)
-			return (enum dsm_reservation_verb)i;
+			return (enum dsm_reservation_op)i;
 	return DSM_RESERVATION_VERIFY; /* the only other value that the interface allows */
 }
 
@@ -68,7 +68,7 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 	if (node == 0)
 		return true;
 	if (ids->cluster_id == 0) {
-		call_refuse(call, "node", "has no key: the cluster id is not set", "");
+		call_invalid_parameter(call, "node", "has no key: the cluster id is not set", "");
 		return false;
 	}
 	*key = reservation_key(ids->cluster_id, (uint16_t)node);
@@ -76,34 +76,34 @@ static bool read_node(struct call *call, const struct manager_node_ids *ids, uin
 }
 
 /* Read the key to preempt from `key` or, for a fence only, from `node`. */
-static bool read_victim(struct call *call, const struct manager_node_ids *ids,
-			struct dsm_reservation_order *order)
+static bool read_key_to_preempt(struct call *call, const struct manager_node_ids *ids,
+			struct dsm_reservation_request *request)
 {
-	const bool takes_key = order->verb == DSM_RESERVATION_PREEMPT ||
-			       order->verb == DSM_RESERVATION_FENCE;
+	const bool takes_key = request->verb == DSM_RESERVATION_PREEMPT ||
+			       request->verb == DSM_RESERVATION_FENCE;
 	const char *text = call_text(call, "key");
 	struct fault fault = { 0 };
 
-	if (call_object(call, "node") && (text || order->verb != DSM_RESERVATION_FENCE)) {
-		call_refuse(call, "node", "goes with fence only, and not with key", "");
+	if (call_object(call, "node") && (text || request->verb != DSM_RESERVATION_FENCE)) {
+		call_invalid_parameter(call, "node", "goes with fence only, and not with key", "");
 		return false;
 	}
 	if (text && !takes_key) {
-		call_refuse(call, "key", "goes with preempt and fence only", "");
+		call_invalid_parameter(call, "key", "goes with preempt and fence only", "");
 		return false;
 	}
-	if (text && reservation_key_parse(text, &order->key, &fault) < 0) {
-		call_refuse(call, "key", "is not a key", "1 to 16 hexadecimal digits, not all 0");
+	if (text && reservation_key_parse(text, &request->key, &fault) < 0) {
+		call_invalid_parameter(call, "key", "is not a key", "1 to 16 hexadecimal digits, not all 0");
 		return false;
 	}
-	if (!read_node(call, ids, &order->key))
+	if (!read_node(call, ids, &request->key))
 		return false;
-	if (takes_key && order->key == 0) {
-		call_refuse(call, "key", "is missing", "");
+	if (takes_key && request->key == 0) {
+		call_invalid_parameter(call, "key", "is missing", "");
 		return false;
 	}
-	if (takes_key && order->key == manager_ids_key(ids)) {
-		call_refuse(call, text ? "key" : "node", "is this node itself: that is leave", "");
+	if (takes_key && request->key == manager_ids_key(ids)) {
+		call_invalid_parameter(call, text ? "key" : "node", "is this node itself: that is leave", "");
 		return false;
 	}
 	return true;
@@ -113,19 +113,19 @@ static bool read_victim(struct call *call, const struct manager_node_ids *ids,
  * Accept only reservation types that all registrants share. A type that lets only one I_T nexus
  * write would block this node's other paths.
  */
-static bool read_type(struct call *call, struct dsm_reservation_order *order)
+static bool read_type(struct call *call, struct dsm_reservation_request *request)
 {
 	const char *text = call_text(call, "type");
 
 	if (!text)
 		return true;
-	if (order->verb != DSM_RESERVATION_RESERVE && order->verb != DSM_RESERVATION_RELEASE) {
-		call_refuse(call, "type", "goes with reserve and release only", "");
+	if (request->verb != DSM_RESERVATION_RESERVE && request->verb != DSM_RESERVATION_RELEASE) {
+		call_invalid_parameter(call, "type", "goes with reserve and release only", "");
 		return false;
 	}
-	if (scsi_pr_type_parse(text, &order->type) == 0 && scsi_pr_type_shared(order->type))
+	if (scsi_pr_type_parse(text, &request->type) == 0 && scsi_pr_type_shared(request->type))
 		return true;
-	call_refuse(call, "type", "is not a type that several paths can use",
+	call_invalid_parameter(call, "type", "is not a type that several paths can use",
 		    "write-exclusive-registrants, exclusive-access-registrants, "
 		    "write-exclusive-all-registrants, exclusive-access-all-registrants");
 	return false;
@@ -134,29 +134,29 @@ static bool read_type(struct call *call, struct dsm_reservation_order *order)
 /*
  * Require force for CLEAR, and for preempting a key that does not belong to a node of this cluster.
  */
-static int check_meant(const struct manager_node_ids *ids,
-		       const struct dsm_reservation_order *order, struct fault *fault)
+static int check_force_required(const struct manager_node_ids *ids,
+		       const struct dsm_reservation_request *request, struct fault *fault)
 {
-	char whose[32];
+	char owner_text[32];
 
-	if (order->force)
+	if (request->force)
 		return 0;
-	if (order->verb == DSM_RESERVATION_CLEAR)
-		return fault_because(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+	if (request->verb == DSM_RESERVATION_CLEAR)
+		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				     "clear takes away the keys of all nodes, and what is "
 				     "reserved");
-	if (order->verb != DSM_RESERVATION_PREEMPT ||
-	    reservation_key_owner(order->key, manager_ids_key(ids)) == RESERVATION_KEY_PEER)
+	if (request->verb != DSM_RESERVATION_PREEMPT ||
+	    reservation_key_owner(request->key, manager_ids_key(ids)) == RESERVATION_KEY_PEER)
 		return 0;
-	reservation_key_describe(order->key, manager_ids_key(ids), whose, sizeof(whose));
-	return fault_because(fault, CAUSE_NEEDS_FORCE, -EBUSY,
-			     "the key is not of this cluster, but of: %s", whose);
+	reservation_key_describe(request->key, manager_ids_key(ids), owner_text, sizeof(owner_text));
+	return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+			     "the key is not of this cluster, but of: %s", owner_text);
 }
 
 static void on_change(struct call *call)
 {
 	const char *map = call_text(call, "map");
-	struct manager_reservation_order change = {
+	struct manager_reservation_request change = {
 		.map = map,
 		.order = { .verb = verb_of(call_text(call, "action")),
 			   .force = call_flag(call, "force") },
@@ -164,15 +164,15 @@ static void on_change(struct call *call)
 	struct manager_reply reply;
 	struct manager_node_ids ids;
 	struct fault fault = { 0 };
-	char who[ACCESS_WHO_SIZE];
+	char who[ACCESS_PEER_TEXT_SIZE];
 
 	manager_node_ids(call_manager(call), &ids);
-	if (!read_victim(call, &ids, &change.order) || !read_type(call, &change.order))
+	if (!read_key_to_preempt(call, &ids, &change.order) || !read_type(call, &change.order))
 		return;
-	call_who(call, who);
+	call_describe_peer(call, who);
 	change.who = who;
 	reply = call_await_parts(call, "reservation", map, "results");
-	if (check_meant(&ids, &change.order, &fault) < 0 ||
+	if (check_force_required(&ids, &change.order, &fault) < 0 ||
 	    manager_reservation_change(call_manager(call), &change, &reply, &fault) < 0)
 		call_fault(call, "reservation", map, &fault);
 }

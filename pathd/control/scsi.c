@@ -23,24 +23,24 @@ static void put_bytes(struct json_object *answer, const char *name, const uint8_
 	put_text(answer, name, text);
 }
 
-static void tell_fault(struct call *call, const struct fault *fault)
+static void reply_error(struct call *call, const struct fault *fault)
 {
 	const char *map = call_text(call, "map");
 	struct json_object *parameters = call_parameters(call);
-	char unit[32];
+	char lun_name[32];
 
-	snprintf(unit, sizeof(unit), "%d:%d", json_object_get_int(json_object_object_get(parameters, "session")),
+	snprintf(lun_name, sizeof(lun_name), "%d:%d", json_object_get_int(json_object_object_get(parameters, "session")),
 		 json_object_get_int(json_object_object_get(parameters, "lun")));
-	call_fault(call, map ? "map" : "unit", map ? map : unit, fault);
+	call_fault(call, map ? "map" : "unit", map ? map : lun_name, fault);
 }
 
-static void on_done(void *owner, const struct manager_scsi_answer *answer,
+static void on_done(void *owner, const struct manager_scsi_response *answer,
 		    const struct fault *fault)
 {
 	struct json_object *parameters;
 
 	if (fault) {
-		tell_fault(owner, fault);
+		reply_error(owner, fault);
 		return;
 	}
 	parameters = json_object_new_object();
@@ -58,7 +58,7 @@ static bool read_bytes(struct call *call, const char *name, uint8_t *bytes, size
 	const ssize_t length = text ? hex_parse(text, bytes, room) : 0;
 
 	if (length < 0) {
-		call_refuse(call, name, "is too long or not in hex", HEX);
+		call_invalid_parameter(call, name, "is too long or not in hex", HEX);
 		return false;
 	}
 	*count = (size_t)length;
@@ -66,7 +66,7 @@ static bool read_bytes(struct call *call, const char *name, uint8_t *bytes, size
 }
 
 /* Read which LUN to address: a map, or a session and a LUN. Returns false like read_bytes(). */
-static bool read_unit(struct call *call, struct manager_scsi_command *command)
+static bool read_lun(struct call *call, struct manager_scsi_command *command)
 {
 	int64_t session = -1, lun = -1;
 
@@ -74,7 +74,7 @@ static bool read_unit(struct call *call, struct manager_scsi_command *command)
 	    !call_number(call, "lun", 0, SCSI_LUN_NUMBER_MAX, &lun))
 		return false;
 	if (command->map ? session >= 0 || lun >= 0 : session < 0 || lun < 0) {
-		call_refuse(call, "map", command->map ? "excludes session and lun" : "is missing, or session and lun",
+		call_invalid_parameter(call, "map", command->map ? "excludes session and lun" : "is missing, or session and lun",
 			    "");
 		return false;
 	}
@@ -94,19 +94,19 @@ static void on_command(struct call *call)
 	struct fault fault = { 0 };
 	int64_t data_in_length = 0;
 
-	if (!read_unit(call, &command) ||
+	if (!read_lun(call, &command) ||
 	    !read_bytes(call, "cdb", command.cdb, sizeof(command.cdb), &command.cdb_length) ||
 	    !read_bytes(call, "data_out", data, sizeof(data), &command.data_out_length) ||
 	    !call_number(call, "data_in_length", 0, MANAGER_SCSI_DATA_MAX, &data_in_length))
 		return;
 	if (command.data_out_length > 0 && data_in_length > 0) {
-		call_refuse(call, "data_in_length", "excludes data_out", "");
+		call_invalid_parameter(call, "data_in_length", "excludes data_out", "");
 		return;
 	}
 	command.data_out = data;
 	command.data_in_length = (size_t)data_in_length;
 	if (manager_scsi(call_manager(call), &command, on_done, call, &fault) < 0)
-		tell_fault(call, &fault);
+		reply_error(call, &fault);
 }
 
 const struct method methods_scsi[] = {

@@ -101,7 +101,7 @@ void control_reconfigure(struct control *control, const struct config *config)
 	control->secret_exceptions = config->chap.exceptions;
 }
 
-static size_t count_others(const struct control *control)
+static size_t count_unprivileged(const struct control *control)
 {
 	size_t count = 0;
 
@@ -129,7 +129,7 @@ void control_reload(struct control *control, control_reloaded_fn done, void *wai
 		     &(struct fault){ .code = -EOPNOTSUPP, .text = "the daemon cannot reload its configuration" });
 }
 
-void control_round_soon(struct control *control)
+void control_schedule_round(struct control *control)
 {
 	sd_event_source_set_enabled(control->round, SD_EVENT_ONESHOT);
 }
@@ -148,28 +148,28 @@ static int on_round(sd_event_source *source, int fd, uint32_t events, void *owne
 		list_remove(node);
 		list_append(&control->clients, node);
 		client_round(client_of_node(node));
-		if (left > 1 && loop_turn_over(control->event)) {
-			control_round_soon(control);
+		if (left > 1 && time_slice_expired(control->event)) {
+			control_schedule_round(control);
 			break;
 		}
 	}
 	return 0;
 }
 
-void control_client_gone(struct control *control, struct client *client)
+void control_remove_client(struct control *control, struct client *client)
 {
 	client_free(client);
 }
 
 /* Send a LimitReached error without waiting for a call, then close the connection in any case. */
-static void turn_away(int fd)
+static void reject_connection(int fd)
 {
 	struct json_object *parameters = NULL;
 	struct fault fault = { 0 };
 	size_t length = 0;
 	char *bytes;
 
-	fault_because(&fault, CAUSE_TOO_MANY_CONNECTIONS, -ENOSPC,
+	fault_set_cause(&fault, CAUSE_TOO_MANY_CONNECTIONS, -ENOSPC,
 		      "too many connections to the control socket");
 	parameters = fault_parameters("daemon", "pathd", &fault);
 	bytes = varlink_reply_format(parameters, CONTROL_INTERFACE ".LimitReached", false, &length);
@@ -190,7 +190,7 @@ static void accept_without_descriptors(struct control *control, int listener)
 	closep(&control->spare_fd);
 	fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	if (fd >= 0)
-		turn_away(fd);
+		reject_connection(fd);
 	control->spare_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	log_line(LOG_LEVEL_WARNING, "control: no descriptors left: a client was turned away");
 }
@@ -213,8 +213,8 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);
 		close(fd);
 	} else if (control_client_count(control) >= CONTROL_CLIENTS_MAX ||
-		   (access != ACCESS_ALL && count_others(control) >= CONTROL_OTHERS_MAX)) {
-		turn_away(fd);
+		   (access != ACCESS_ALL && count_unprivileged(control) >= CONTROL_UNPRIVILEGED_MAX)) {
+		reject_connection(fd);
 	} else if (client_new(control, fd, access, &control->clients, &client, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "control: %s", fault.text);
 	}
@@ -222,7 +222,7 @@ static int on_connection(sd_event_source *source, int listener, uint32_t revents
 }
 
 /* Remove the socket file if no daemon listens on it, as happens after a daemon was killed. */
-static int remove_leftover(const struct sockaddr_un *address, struct fault *fault)
+static int remove_stale_socket(const struct sockaddr_un *address, struct fault *fault)
 {
 	cleanup(closep) int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
@@ -257,7 +257,7 @@ static int listen_on_path(struct control *control, const struct config_daemon *c
 		return fault_set(fault, -ENAMETOOLONG, "%s: the path is longer than %zu bytes",
 				 control->path, sizeof(address.sun_path) - 1);
 	memcpy(address.sun_path, control->path, (size_t)result + 1);
-	if (remove_leftover(&address, fault) < 0)
+	if (remove_stale_socket(&address, fault) < 0)
 		return fault->code;
 	control->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	/*
@@ -275,7 +275,7 @@ static int listen_on_path(struct control *control, const struct config_daemon *c
 	if (listen(control->fd, BACKLOG) < 0)
 		return fault_set(fault, -errno, "cannot listen on %s: %s", control->path,
 				 strerror(errno));
-	if (chmod(control->path, config->others_read ? 0666 : 0660) < 0)
+	if (chmod(control->path, config->unprivileged_status ? 0666 : 0660) < 0)
 		return fault_set(fault, -errno, "cannot set the rights of %s: %s", control->path,
 				 strerror(errno));
 	return 0;
@@ -290,7 +290,7 @@ static int start(struct control *control, const struct config *config, struct fa
 	if (result < 0)
 		return fault_prefix(fault, "interface description");
 	control->rule.daemon_uid = geteuid();
-	control->rule.others_read = config->daemon.others_read;
+	control->rule.unprivileged_status = config->daemon.unprivileged_status;
 	control_reconfigure(control, config);
 	result = listen_on_path(control, &config->daemon, fault);
 	if (result < 0) {
@@ -338,7 +338,7 @@ void control_close(struct control *control)
 {
 	if (!control)
 		return;
-	subscribers_end(control);
+	subscribers_cancel_all(control);
 	while (!list_empty(&control->clients))
 		client_free(client_of_node(control->clients.next));
 	while (!list_empty(&control->calls))

@@ -25,7 +25,7 @@ struct sd_event;
 struct subscriber;
 
 #define CONTROL_CLIENTS_MAX 128 /* our limit: connections */
-#define CONTROL_OTHERS_MAX 32   /* of these, connections without full access */
+#define CONTROL_UNPRIVILEGED_MAX 32   /* of these, connections without full access */
 #define CONTROL_SUBSCRIBERS_MAX 32
 #define CONTROL_UNSENT_MAX (1U << 20) /* unsent bytes at which a client is too slow */
 #define CONTROL_CALLS_PER_WAKEUP 16   /* per client, so that other work is not starved */
@@ -55,10 +55,10 @@ unsigned int control_secret_exceptions(const struct control *control);
  * control_schedule_round - schedule client_round() for every client, after all event sources that
  * are currently pending.
  */
-void control_round_soon(struct control *control);
+void control_schedule_round(struct control *control);
 
 /** control_remove_client - remove @client from the list and free it. */
-void control_client_gone(struct control *control, struct client *client);
+void control_remove_client(struct control *control, struct client *client);
 
 /* ---- client.c: one connection ---- */
 
@@ -87,7 +87,7 @@ void client_round(struct client *client);
 struct client *client_of_node(struct list *node);
 
 enum access_level client_access(const struct client *client);
-void client_who(const struct client *client, char text[ACCESS_WHO_SIZE]);
+void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEXT_SIZE]);
 
 /**
  * client_send - queue a message for the client.
@@ -123,7 +123,7 @@ void dispatch_message(struct control *control, struct client *client, const char
  * dispatch_protocol_error - send an error for input that is not valid Varlink, then close the
  * connection.
  */
-void dispatch_refuse(struct client *client, const struct fault *fault);
+void dispatch_protocol_error(struct client *client, const struct fault *fault);
 
 /* ---- call.c ---- */
 

@@ -72,14 +72,14 @@ void service_handle(struct call *call, const struct varlink_call *request)
 	const struct idl_method *description =
 		idl_method_find(control_service_idl(call_control(call)), name);
 	struct json_object *parameters;
-	struct idl_complaint complaint;
+	struct idl_violation violation;
 
 	if (!description) {
 		parameters = json_object_new_object();
 		put_text(parameters, "method", request->method);
 		call_service_error(call, "MethodNotFound", parameters);
-	} else if (idl_check(&description->in, call_parameters(call), &complaint) < 0) {
-		call_refuse(call, complaint.parameter, complaint.reason, complaint.allowed);
+	} else if (idl_check(&description->in, call_parameters(call), &violation) < 0) {
+		call_invalid_parameter(call, violation.parameter, violation.reason, violation.allowed);
 	} else if (strcmp(name, "GetInfo") == 0) {
 		get_info(call);
 	} else {

@@ -26,7 +26,7 @@ static bool has_session(struct call *call, int64_t session, struct json_object *
 		return true;
 	json_object_put(list);
 	snprintf(name, sizeof(name), "%lld", (long long)session);
-	fault_because(&fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %s", name);
+	fault_set_cause(&fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %s", name);
 	call_fault(call, "session", name, &fault);
 	return false;
 }
@@ -40,7 +40,7 @@ static void on_list(struct call *call)
 static void on_get(struct call *call)
 {
 	struct json_object *sessions;
-	struct json_object *answer;
+	struct json_object *parameters;
 	int64_t session = -1;
 
 	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session))
@@ -48,11 +48,11 @@ static void on_get(struct call *call)
 	sessions = manager_describe_sessions(call_manager(call), NULL, session);
 	if (!has_session(call, session, sessions))
 		return;
-	answer = json_object_new_object();
-	put(answer, "session", json_object_get(json_object_array_get_idx(sessions, 0)));
-	put(answer, "paths", manager_describe_paths(call_manager(call), NULL, session));
+	parameters = json_object_new_object();
+	put(parameters, "session", json_object_get(json_object_array_get_idx(sessions, 0)));
+	put(parameters, "paths", manager_describe_paths(call_manager(call), NULL, session));
 	json_object_put(sessions);
-	call_reply(call, answer);
+	call_reply(call, parameters);
 }
 
 static void on_connections(struct call *call)
@@ -99,62 +99,62 @@ static void on_login(struct call *call)
  * Read the parameters that select sessions. Returns false if they are invalid, after finishing the
  * call.
  */
-static bool read_which(struct call *call, struct manager_which *which)
+static bool read_selector(struct call *call, struct manager_session_selector *selector)
 {
 	int64_t session = -1;
 
 	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session))
 		return false;
-	*which = (struct manager_which){
+	*selector = (struct manager_session_selector){
 		.target = call_text(call, "target"),
 		.portal = call_text(call, "portal"),
 		.has_session = session >= 0,
 		.session_id = session >= 0 ? (uint32_t)session : 0,
 		.all = call_flag(call, "everything"),
 	};
-	if (which->target || which->portal || which->has_session || which->all)
+	if (selector->target || selector->portal || selector->has_session || selector->all)
 		return true;
-	call_refuse(call, "target", "is missing, and so are portal, session and everything", "");
+	call_invalid_parameter(call, "target", "is missing, and so are portal, session and everything", "");
 	return false;
 }
 
-static const char *named(const struct manager_which *which)
+static const char *selector_name(const struct manager_session_selector *selector)
 {
-	if (which->target)
-		return which->target;
-	if (which->portal)
-		return which->portal;
-	return which->has_session ? "session" : "sessions";
+	if (selector->target)
+		return selector->target;
+	if (selector->portal)
+		return selector->portal;
+	return selector->has_session ? "session" : "sessions";
 }
 
 static void on_logout(struct call *call)
 {
-	struct manager_which which;
+	struct manager_session_selector selector;
 	struct fault fault = { 0 };
 
-	if (!read_which(call, &which))
+	if (!read_selector(call, &selector))
 		return;
 
-	const char *what = named(&which);
+	const char *what = selector_name(&selector);
 	const struct manager_reply reply = call_await_parts(call, "session", what, "results");
 
-	if (manager_logout(call_manager(call), &which, call_flag(call, "force"), &reply, &fault) <
+	if (manager_logout(call_manager(call), &selector, call_flag(call, "force"), &reply, &fault) <
 	    0)
 		call_fault(call, "session", what, &fault);
 }
 
 static void on_rescan(struct call *call)
 {
-	struct manager_which which;
+	struct manager_session_selector selector;
 	struct fault fault = { 0 };
 
-	if (!read_which(call, &which))
+	if (!read_selector(call, &selector))
 		return;
 
-	const char *what = named(&which);
+	const char *what = selector_name(&selector);
 	const struct manager_reply reply = call_await_parts(call, "session", what, "results");
 
-	if (manager_rescan(call_manager(call), &which, &reply, &fault) < 0)
+	if (manager_rescan(call_manager(call), &selector, &reply, &fault) < 0)
 		call_fault(call, "session", what, &fault);
 }
 

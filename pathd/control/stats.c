@@ -11,7 +11,7 @@ static void on_stats(struct call *call)
 {
 	struct manager *manager = call_manager(call);
 	const char *map = call_text(call, "map");
-	struct json_object *answer;
+	struct json_object *parameters;
 	struct fault fault = { 0 };
 	uint32_t map_id;
 
@@ -19,12 +19,12 @@ static void on_stats(struct call *call)
 		call_fault(call, "map", map, &fault);
 		return;
 	}
-	answer = json_object_new_object();
-	put(answer, "maps", manager_describe_map_stats(manager, map));
-	put(answer, "paths", manager_describe_path_stats(manager, map));
-	put(answer, "sessions",
+	parameters = json_object_new_object();
+	put(parameters, "maps", manager_describe_map_stats(manager, map));
+	put(parameters, "paths", manager_describe_path_stats(manager, map));
+	put(parameters, "sessions",
 	    map ? json_object_new_array() : manager_describe_session_stats(manager));
-	call_reply(call, answer);
+	call_reply(call, parameters);
 }
 
 static void on_reset(struct call *call)

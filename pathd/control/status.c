@@ -85,7 +85,7 @@ static void put_cause(struct json_object *problem, const struct fault *fault)
 /*
  * Describe the lost sessions. The time is sent separately, as since_us, for the client to format.
  */
-static void tell_loss(const struct manager_loss *loss, char *out, size_t size)
+static void format_session_loss(const struct manager_loss *loss, char *out, size_t size)
 {
 	const char *what = loss->refused ? "refuses the login" : "does not answer";
 
@@ -113,8 +113,8 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 
 	snprintf(what, sizeof(what), "map %s", view->name);
 	snprintf(hint, sizeof(hint), "`pathctl map show %s` shows its paths", view->name);
-	tell_loss(&view->loss, loss, sizeof(loss));
-	if (view->usable_count > 0 || view->disowned_count == 0)
+	format_session_loss(&view->loss, loss, sizeof(loss));
+	if (view->usable_count > 0 || view->non_owner_count == 0)
 		put_since(add_problem(problems, code, hint, what, "%s%s", reason, loss),
 			  &view->loss);
 	else
@@ -123,11 +123,11 @@ static void add_map(struct json_object *problems, const struct manager_map_view 
 			    "tools, or set this host up there as one that uses ALUA or AVT: then the "
 			    "storage moves it by itself",
 			    what, "%s; %zu of %zu paths lead to controllers that do not own the unit",
-			    reason, view->disowned_count, view->path_count);
+			    reason, view->non_owner_count, view->path_count);
 }
 
 /* Report a map that could not be created, usually because the LUN is in use outside the map. */
-static void add_refused(struct json_object *problems, const struct manager_map_view *view)
+static void add_map_load_failure(struct json_object *problems, const struct manager_map_view *view)
 {
 	char what[PLANE_NAME_MAX + 8];
 	char hint[PLANE_NAME_MAX + 120];
@@ -139,7 +139,7 @@ static void add_refused(struct json_object *problems, const struct manager_map_v
 	snprintf(hint, sizeof(hint),
 		 "when that has ended the map is made by itself; use /dev/mapper/%s from then on",
 		 view->name);
-	put_event(add_problem(problems, EBUSY, hint, what, "%s", reason), EVENT_MAP_NOT_MADE);
+	put_event(add_problem(problems, EBUSY, hint, what, "%s", reason), EVENT_MAP_LOAD_FAILED);
 }
 
 static void add_removed(struct json_object *problems, const struct manager_map_view *view)
@@ -154,13 +154,13 @@ static void add_removed(struct json_object *problems, const struct manager_map_v
 }
 
 /* Report a map that a persistent reservation makes unusable, regardless of its path states. */
-static void add_kept_out(struct json_object *problems, const struct manager_map_view *view)
+static void add_reservation_problem(struct json_object *problems, const struct manager_map_view *view)
 {
 	static const char *const hints[] = {
 		[DSM_RESERVATION_STATE_LEFT] = "`pathctl pr join` registers this node",
 		[DSM_RESERVATION_STATE_FOREIGN] = "if the unit is yours, the others must leave it; "
 						  "then `pathctl pr join`",
-		[DSM_RESERVATION_STATE_TWIN] = "give one of the two nodes another id (`pathctl node "
+		[DSM_RESERVATION_STATE_DUPLICATE_ID] = "give one of the two nodes another id (`pathctl node "
 					       "id`); then `pathctl pr join`",
 		[DSM_RESERVATION_STATE_LOST] = "see to it that no fenced node runs; then `pathctl pr "
 					       "join --all` on each of the others",
@@ -178,7 +178,7 @@ static void add_kept_out(struct json_object *problems, const struct manager_map_
 		    *view->obstacle ? view->obstacle : "this node has left it");
 }
 
-static void tell_wait(const struct manager_map_view *view, char *out, size_t size)
+static void format_queueing(const struct manager_map_view *view, char *out, size_t size)
 {
 	const uint64_t now_us = wall_clock_us();
 
@@ -195,7 +195,7 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 	char reason[80];
 
 	if (view->refusal && *view->refusal) {
-		add_refused(owner, view);
+		add_map_load_failure(owner, view);
 		return;
 	}
 	if (view->removed) {
@@ -203,7 +203,7 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 		return;
 	}
 	if (view->obstacle) {
-		add_kept_out(owner, view);
+		add_reservation_problem(owner, view);
 		return;
 	}
 	switch (view->state) {
@@ -218,7 +218,7 @@ static void map_problem(void *owner, const struct manager_map_view *view)
 		add_map(owner, view, ENOLINK, reason);
 		break;
 	case MANAGER_MAP_QUEUEING:
-		tell_wait(view, reason, sizeof(reason));
+		format_queueing(view, reason, sizeof(reason));
 		add_map(owner, view, ENETDOWN, reason);
 		break;
 	case MANAGER_MAP_FAILING:
@@ -240,7 +240,7 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
 	else
 		snprintf(hint, sizeof(hint), "if its unit will not come back: `pathctl map forget %s`",
 			 view->name);
-	tell_loss(&view->loss, loss, sizeof(loss));
+	format_session_loss(&view->loss, loss, sizeof(loss));
 	put_since(add_problem(owner, ENETDOWN, hint, what, "%snot there%s",
 			      view->bound ? "bound, but " : "", loss),
 		  &view->loss);
@@ -250,7 +250,7 @@ static void absent_map_problem(void *owner, const struct manager_absent_map_view
  * CONNECTING is included because, if packets are dropped, a session is in that state nearly all the
  * time, and at first has no error.
  */
-static bool is_out(const struct manager_session_view *view)
+static bool is_logged_out(const struct manager_session_view *view)
 {
 	return view->state == MANAGER_SESSION_WAITING || view->state == MANAGER_SESSION_FAILED ||
 	       view->state == MANAGER_SESSION_CONNECTING;
@@ -262,7 +262,7 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	char more[64];
 	struct json_object *problem;
 
-	if (!is_out(view) || !view->awaited || !has_room(owner))
+	if (!is_logged_out(view) || !view->awaited || !has_room(owner))
 		return;
 	snprintf(what, sizeof(what), "session %u", view->id);
 	snprintf(more, sizeof(more), "`pathctl session show %u` tells more", view->id);
@@ -274,7 +274,7 @@ static void session_problem(void *owner, const struct manager_session_view *view
 	put_cause(problem, view->last_fault);
 }
 
-static void unmet_login_problem(void *owner, const struct manager_unmet_login_view *view)
+static void unmet_login_problem(void *owner, const struct manager_missing_login_view *view)
 {
 	char what[ISCSI_NAME_SIZE + 8];
 
@@ -328,11 +328,11 @@ static void refusal_problem(void *owner, const struct manager_refusal_view *view
 	put_event(problem, view->event);
 }
 
-static void neighbour_problem(void *owner, const char *text)
+static void conflict_problem(void *owner, const char *text)
 {
 	put_event(add_problem(owner, EBUSY, "`pathctl doctor` tells more about others who manage disks",
 			      "neighbours", "%s", text),
-		  EVENT_NEIGHBOUR);
+		  EVENT_CONFLICTING_SERVICE);
 }
 
 /*
@@ -357,7 +357,7 @@ static void add_fence(struct json_object *problems, const struct manager_status 
 		put_number(json_object_array_get_idx(problems, 0), "since_us", status->fenced_us);
 }
 
-static const char *overall(const struct manager_status *status, size_t absent_maps,
+static const char *overall_state(const struct manager_status *status, size_t absent_maps,
 			   struct json_object *problems)
 {
 	if (status->maps_no_path > 0 || absent_maps > 0)
@@ -368,55 +368,55 @@ static const char *overall(const struct manager_status *status, size_t absent_ma
 static void on_status(struct call *call)
 {
 	struct manager *manager = call_manager(call);
-	struct json_object *answer = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
 	struct json_object *problems = json_object_new_array();
 	struct manager_status status = { 0 };
 	size_t absent_maps, ipsec_portals;
 
 	manager_status(manager, &status);
 	add_fence(problems, &status);
-	if (status.config_mistake && *status.config_mistake)
+	if (status.config_error_text && *status.config_error_text)
 		put_event(add_problem(problems, EINVAL, "mend the file, then `pathctl reload`; until then nothing new in it "
-				      "counts", "configuration", "%s", status.config_mistake),
-			  EVENT_CONFIG_REFUSED);
+				      "counts", "configuration", "%s", status.config_error_text),
+			  EVENT_CONFIG_INVALID);
 	absent_maps = manager_visit_absent_maps(manager, PROBLEMS_MAX, absent_map_problem, problems);
-	manager_visit_troubled_maps(manager, PROBLEMS_MAX, map_problem, problems);
+	manager_visit_unhealthy_maps(manager, PROBLEMS_MAX, map_problem, problems);
 	ipsec_portals = manager_visit_ipsec(manager, ipsec_problem, problems);
 	manager_visit_sessions(manager, session_problem, problems);
 	manager_visit_portals(manager, portal_problem, problems);
-	manager_visit_unmet_logins(manager, unmet_login_problem, problems);
+	manager_visit_missing_logins(manager, unmet_login_problem, problems);
 	manager_visit_refusals(manager, PROBLEMS_MAX, refusal_problem, problems);
-	manager_visit_neighbours(manager, neighbour_problem, problems);
-	put_text(answer, "version", PATHD_VERSION);
-	put_text(answer, "plane", status.plane);
-	put_text(answer, "plane_reason", status.plane_reason);
-	put_text(answer, "idle_options", status.idle_options);
-	put_text(answer, "node", status.node_name);
-	put_number(answer, "pid", (uint64_t)getpid());
-	put_number(answer, "started_us", status.started_us);
-	put_text(answer, "state", overall(&status, absent_maps, problems));
-	put(answer, "counts", counts_json(call, &status, absent_maps, ipsec_portals));
-	put(answer, "login_failures", manager_describe_login_failures(manager));
-	put_number(answer, "write_drain_timeouts", status.write_drain_timeouts);
-	put(answer, "slow_failover", manager_describe_slow_failover(manager));
-	put_number(answer, "last_event", status.last_event);
-	put(answer, "problems", problems);
-	call_reply(call, answer);
+	manager_visit_conflicts(manager, conflict_problem, problems);
+	put_text(parameters, "version", PATHD_VERSION);
+	put_text(parameters, "plane", status.plane);
+	put_text(parameters, "plane_reason", status.plane_reason);
+	put_text(parameters, "idle_options", status.ignored_options);
+	put_text(parameters, "node", status.node_name);
+	put_number(parameters, "pid", (uint64_t)getpid());
+	put_number(parameters, "started_us", status.started_us);
+	put_text(parameters, "state", overall_state(&status, absent_maps, problems));
+	put(parameters, "counts", counts_json(call, &status, absent_maps, ipsec_portals));
+	put(parameters, "login_failures", manager_describe_login_failures(manager));
+	put_number(parameters, "write_drain_timeouts", status.write_drain_timeouts);
+	put(parameters, "slow_failover", manager_describe_slow_failover(manager));
+	put_number(parameters, "last_event", status.last_event);
+	put(parameters, "problems", problems);
+	call_reply(call, parameters);
 }
 
 static void on_version(struct call *call)
 {
-	struct json_object *answer = json_object_new_object();
+	struct json_object *parameters = json_object_new_object();
 	struct manager_status status = { 0 };
 
 	manager_status(call_manager(call), &status);
-	put_text(answer, "version", PATHD_VERSION);
-	put_text(answer, "interface", CONTROL_INTERFACE);
-	put_text(answer, "plane", status.plane);
-	call_reply(call, answer);
+	put_text(parameters, "version", PATHD_VERSION);
+	put_text(parameters, "interface", CONTROL_INTERFACE);
+	put_text(parameters, "plane", status.plane);
+	call_reply(call, parameters);
 }
 
-static void tell_options(const struct manager_reply *reply, const char changed[1000])
+static void report_changed_options(const struct manager_reply *reply, const char changed[1000])
 {
 	char names[sizeof(((struct control_reloaded *)0)->changed)];
 	char *rest = names;
@@ -442,8 +442,8 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome, co
 	}
 	call_add_text(call, "needs_restart", outcome->needs_restart);
 	reply = call_await_parts(call, "configuration", "configuration", "changes");
-	tell_options(&reply, outcome->changed);
-	if (manager_fulfil(call_manager(call), &reply, &own) < 0)
+	report_changed_options(&reply, outcome->changed);
+	if (manager_apply_config(call_manager(call), &reply, &own) < 0)
 		call_fault(call, "configuration", "configuration", &own);
 }
 

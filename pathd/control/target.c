@@ -12,7 +12,7 @@
 #include "methods.h"
 
 /* Return a new array without the hidden targets. Takes ownership of @targets. */
-static struct json_object *leave_out_hidden(struct json_object *targets)
+static struct json_object *filter_hidden(struct json_object *targets)
 {
 	struct json_object *shown = json_object_new_array();
 
@@ -34,11 +34,11 @@ static void on_list(struct call *call)
 
 	if (name && json_object_array_length(targets) == 0) {
 		json_object_put(targets);
-		fault_because(&fault, CAUSE_NO_TARGET, -ENOENT, "no target %s is known", name);
+		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no target %s is known", name);
 		call_fault(call, "target", name, &fault);
 		return;
 	}
-	call_reply_with(call, "targets", name || call_flag(call, "all") ? targets : leave_out_hidden(targets));
+	call_reply_with(call, "targets", name || call_flag(call, "all") ? targets : filter_hidden(targets));
 }
 
 static void on_add(struct call *call)

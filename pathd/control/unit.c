@@ -12,38 +12,38 @@
 #include "map-answer.h"
 #include "methods.h"
 
-#define WITHIN_MS 30000
+#define DEFAULT_WAIT_MS 30000
 
 /*
  * Read which LUN the call refers to: either the map in the parameter @name, or `target` and `lun`.
  * Returns false if the parameters are invalid, after finishing the call.
  */
-static bool read_unit(struct call *call, const char *name, struct manager_unit *out)
+static bool read_lun(struct call *call, const char *name, struct manager_lun *out)
 {
 	int64_t lun = -1;
 
-	*out = (struct manager_unit){ .map = call_text(call, name), .target = call_text(call, "target") };
+	*out = (struct manager_lun){ .map = call_text(call, name), .target = call_text(call, "target") };
 	if (!call_number(call, "lun", 0, SCSI_LUN_NUMBER_MAX, &lun))
 		return false;
 	if (out->map && (out->target || lun >= 0)) {
-		call_refuse(call, name, "excludes target and lun", "");
+		call_invalid_parameter(call, name, "excludes target and lun", "");
 		return false;
 	}
 	if (!out->map && !out->target) {
-		call_refuse(call, "target", "is missing", "");
+		call_invalid_parameter(call, "target", "is missing", "");
 		return false;
 	}
 	if (out->target && lun < 0) {
-		call_refuse(call, "lun", "is missing", "");
+		call_invalid_parameter(call, "lun", "is missing", "");
 		return false;
 	}
 	out->lun = lun < 0 ? 0 : (uint32_t)lun;
 	return true;
 }
 
-static bool read_within(struct call *call, uint32_t *within_ms)
+static bool read_wait_ms(struct call *call, uint32_t *within_ms)
 {
-	int64_t number = WITHIN_MS;
+	int64_t number = DEFAULT_WAIT_MS;
 
 	if (!call_number(call, "within_ms", 100, 600000, &number))
 		return false;
@@ -51,42 +51,42 @@ static bool read_within(struct call *call, uint32_t *within_ms)
 	return true;
 }
 
-static const char *name_of(const struct manager_unit *unit)
+static const char *name_of(const struct manager_lun *lun_spec)
 {
-	return unit->map ? unit->map : unit->target;
+	return lun_spec->map ? lun_spec->map : lun_spec->target;
 }
 
-static void answer_map(struct call *call)
+static void reply_map(struct call *call)
 {
-	struct manager_unit unit = { 0 };
+	struct manager_lun lun_spec = { 0 };
 	struct fault fault = { 0 };
 	const char *map;
 
-	if (!read_unit(call, "identity", &unit))
+	if (!read_lun(call, "identity", &lun_spec))
 		return;
 	/* Another client may have detached the LUN in the meantime. */
-	map = manager_unit_map(call_manager(call), &unit, &fault);
+	map = manager_lun_map(call_manager(call), &lun_spec, &fault);
 	if (map)
 		call_reply_map(call, map);
 	else
-		call_fault(call, "unit", name_of(&unit), &fault);
+		call_fault(call, "unit", name_of(&lun_spec), &fault);
 }
 
 static void on_attach(struct call *call)
 {
 	struct manager_reply reply;
-	struct manager_unit unit;
+	struct manager_lun lun_spec;
 	struct fault fault = { 0 };
 	uint32_t within_ms;
 	int64_t paths = 0;
 
-	if (!read_unit(call, "identity", &unit) || !read_within(call, &within_ms) ||
+	if (!read_lun(call, "identity", &lun_spec) || !read_wait_ms(call, &within_ms) ||
 	    !call_number(call, "paths", 1, POLICY_PATHS_MAX, &paths))
 		return;
-	reply = call_await_then(call, "unit", name_of(&unit), answer_map);
-	if (manager_unit_attach(call_manager(call), &unit, (uint32_t)paths, within_ms, &reply,
+	reply = call_await_then(call, "unit", name_of(&lun_spec), reply_map);
+	if (manager_lun_attach(call_manager(call), &lun_spec, (uint32_t)paths, within_ms, &reply,
 				&fault) < 0)
-		call_fault(call, "unit", name_of(&unit), &fault);
+		call_fault(call, "unit", name_of(&lun_spec), &fault);
 }
 
 /*
@@ -106,20 +106,20 @@ static void on_part(void *owner, const struct manager_part *part)
 static void on_detach(struct call *call)
 {
 	struct manager_reply reply;
-	struct manager_unit unit;
+	struct manager_lun lun_spec;
 	struct fault fault = { 0 };
 	uint32_t within_ms;
 
-	if (!read_unit(call, "map", &unit) || !read_within(call, &within_ms))
+	if (!read_lun(call, "map", &lun_spec) || !read_wait_ms(call, &within_ms))
 		return;
-	reply = call_await(call, "unit", name_of(&unit));
+	reply = call_await(call, "unit", name_of(&lun_spec));
 	reply.part = on_part;
-	if (manager_unit_detach(call_manager(call), &unit, call_flag(call, "force"), within_ms,
+	if (manager_lun_detach(call_manager(call), &lun_spec, call_flag(call, "force"), within_ms,
 				&reply, &fault) < 0)
-		call_fault(call, "unit", name_of(&unit), &fault);
+		call_fault(call, "unit", name_of(&lun_spec), &fault);
 }
 
-const struct method methods_unit[] = {
+const struct method methods_lun[] = {
 	{ .name = "AttachUnit", .handle = on_attach },
 	{ .name = "DetachUnit", .handle = on_detach },
 	{ 0 },

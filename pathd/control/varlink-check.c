@@ -7,25 +7,25 @@
 #include "varlink-idl.h"
 
 static int check_value(const struct idl_type *type, struct json_object *value,
-		       const char *parameter, struct idl_complaint *complaint);
+		       const char *parameter, struct idl_violation *violation);
 
 __attribute__((format(printf, 3, 4))) static int
-complain(struct idl_complaint *complaint, const char *parameter, const char *format, ...)
+set_violation(struct idl_violation *violation, const char *parameter, const char *format, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(complaint->reason, sizeof(complaint->reason), format, arguments);
+	vsnprintf(violation->reason, sizeof(violation->reason), format, arguments);
 	va_end(arguments);
-	snprintf(complaint->parameter, sizeof(complaint->parameter), "%s", parameter);
+	snprintf(violation->parameter, sizeof(violation->parameter), "%s", parameter);
 	return -EINVAL;
 }
 
-static void append_allowed(struct idl_complaint *complaint, const char *name)
+static void append_allowed(struct idl_violation *violation, const char *name)
 {
-	const size_t length = strlen(complaint->allowed);
+	const size_t length = strlen(violation->allowed);
 
-	snprintf(complaint->allowed + length, sizeof(complaint->allowed) - length, "%s%s",
+	snprintf(violation->allowed + length, sizeof(violation->allowed) - length, "%s%s",
 		 length > 0 ? ", " : "", name);
 }
 
@@ -36,15 +36,15 @@ static bool text_ok(struct json_object *value)
 }
 
 static int check_enum(const struct idl_type *type, struct json_object *value, const char *parameter,
-		      struct idl_complaint *complaint)
+		      struct idl_violation *violation)
 {
 	if (text_ok(value))
 		for (size_t i = 0; i < type->field_count; i++)
 			if (strcmp(type->fields[i].name, json_object_get_string(value)) == 0)
 				return 0;
 	for (size_t i = 0; i < type->field_count; i++)
-		append_allowed(complaint, type->fields[i].name);
-	return complain(complaint, parameter, "is not one of the values allowed");
+		append_allowed(violation, type->fields[i].name);
+	return set_violation(violation, parameter, "is not one of the values allowed");
 }
 
 static const struct idl_field *find_field(const struct idl_type *type, const char *name)
@@ -56,7 +56,7 @@ static const struct idl_field *find_field(const struct idl_type *type, const cha
 }
 
 static int check_struct(const struct idl_type *type, struct json_object *object, const char *prefix,
-			struct idl_complaint *complaint)
+			struct idl_violation *violation)
 {
 	const char *dot = *prefix ? "." : "";
 	char path[IDL_PARAMETER_MAX];
@@ -66,9 +66,9 @@ static int check_struct(const struct idl_type *type, struct json_object *object,
 		if (find_field(type, name))
 			continue;
 		for (size_t i = 0; i < type->field_count; i++)
-			append_allowed(complaint, type->fields[i].name);
+			append_allowed(violation, type->fields[i].name);
 		snprintf(path, sizeof(path), "%s%s%.40s", prefix, dot, name);
-		return complain(complaint, path, "is not known here");
+		return set_violation(violation, path, "is not known here");
 	}
 	for (size_t i = 0; i < type->field_count; i++) {
 		const struct idl_field *field = &type->fields[i];
@@ -76,110 +76,110 @@ static int check_struct(const struct idl_type *type, struct json_object *object,
 
 		snprintf(path, sizeof(path), "%s%s%s", prefix, dot, field->name);
 		if (!member && !field->type.optional)
-			return complain(complaint, path, "is missing");
-		if (member && check_value(&field->type, member, path, complaint) < 0)
+			return set_violation(violation, path, "is missing");
+		if (member && check_value(&field->type, member, path, violation) < 0)
 			return -EINVAL;
 	}
 	return 0;
 }
 
 static int check_element(const struct idl_type *type, struct json_object *value,
-			 const char *parameter, struct idl_complaint *complaint)
+			 const char *parameter, struct idl_violation *violation)
 {
 	switch (type->kind) {
 	case IDL_BOOL:
 		if (!json_object_is_type(value, json_type_boolean))
-			return complain(complaint, parameter, "is not true or false");
+			return set_violation(violation, parameter, "is not true or false");
 		return 0;
 	case IDL_INT:
 		if (!json_object_is_type(value, json_type_int))
-			return complain(complaint, parameter, "is not a whole number");
+			return set_violation(violation, parameter, "is not a whole number");
 		if (json_object_get_uint64(value) > INT64_MAX)
-			return complain(complaint, parameter, "is too large");
+			return set_violation(violation, parameter, "is too large");
 		return 0;
 	case IDL_FLOAT:
 		if (!json_object_is_type(value, json_type_int) &&
 		    !json_object_is_type(value, json_type_double))
-			return complain(complaint, parameter, "is not a number");
+			return set_violation(violation, parameter, "is not a number");
 		return 0;
 	case IDL_STRING:
 		if (!text_ok(value))
-			return complain(complaint, parameter, "is not a text");
+			return set_violation(violation, parameter, "is not a text");
 		return 0;
 	case IDL_OBJECT:
 	case IDL_STRUCT:
 		if (!json_object_is_type(value, json_type_object))
-			return complain(complaint, parameter, "is not an object");
-		return type->kind == IDL_STRUCT ? check_struct(type, value, parameter, complaint) :
+			return set_violation(violation, parameter, "is not an object");
+		return type->kind == IDL_STRUCT ? check_struct(type, value, parameter, violation) :
 						  0;
 	case IDL_ENUM:
-		return check_enum(type, value, parameter, complaint);
+		return check_enum(type, value, parameter, violation);
 	case IDL_NAMED:
-		return check_element(type->named, value, parameter, complaint);
+		return check_element(type->named, value, parameter, violation);
 	}
 	return -EINVAL;
 }
 
 static int check_array(const struct idl_type *type, struct json_object *array,
-		       const char *parameter, struct idl_complaint *complaint)
+		       const char *parameter, struct idl_violation *violation)
 {
 	char path[IDL_PARAMETER_MAX];
 
 	if (!json_object_is_type(array, json_type_array))
-		return complain(complaint, parameter, "is not a list");
+		return set_violation(violation, parameter, "is not a list");
 	for (size_t i = 0; i < json_object_array_length(array); i++) {
 		struct json_object *value = json_object_array_get_idx(array, i);
 
 		snprintf(path, sizeof(path), "%.70s[%zu]", parameter, i);
 		if (!value && type->optional_elements)
 			continue;
-		if (check_element(type, value, path, complaint) < 0)
+		if (check_element(type, value, path, violation) < 0)
 			return -EINVAL;
 	}
 	return 0;
 }
 
 static int check_map(const struct idl_type *type, struct json_object *object, const char *parameter,
-		     struct idl_complaint *complaint)
+		     struct idl_violation *violation)
 {
 	char path[IDL_PARAMETER_MAX];
 
 	if (!json_object_is_type(object, json_type_object))
-		return complain(complaint, parameter, "is not an object");
+		return set_violation(violation, parameter, "is not an object");
 	json_object_object_foreach(object, name, value) {
 		snprintf(path, sizeof(path), "%.40s[%.40s]", parameter, name);
 		if (!value && type->optional_elements)
 			continue;
-		if (check_element(type, value, path, complaint) < 0)
+		if (check_element(type, value, path, violation) < 0)
 			return -EINVAL;
 	}
 	return 0;
 }
 
 static int check_value(const struct idl_type *type, struct json_object *value,
-		       const char *parameter, struct idl_complaint *complaint)
+		       const char *parameter, struct idl_violation *violation)
 {
 	if (type->array)
-		return check_array(type, value, parameter, complaint);
+		return check_array(type, value, parameter, violation);
 	if (type->map)
-		return check_map(type, value, parameter, complaint);
-	return check_element(type, value, parameter, complaint);
+		return check_map(type, value, parameter, violation);
+	return check_element(type, value, parameter, violation);
 }
 
 int idl_check(const struct idl_type *type, struct json_object *object,
-	      struct idl_complaint *complaint)
+	      struct idl_violation *violation)
 {
-	static const struct idl_complaint none;
+	static const struct idl_violation none;
 	struct json_object *empty;
 	int result;
 
-	*complaint = none;
+	*violation = none;
 	if (object)
-		return check_struct(type, object, "", complaint);
+		return check_struct(type, object, "", violation);
 	empty = json_object_new_object();
 	if (!empty)
-		return complain(complaint, "", "no memory");
-	result = check_struct(type, empty, "", complaint);
+		return set_violation(violation, "", "no memory");
+	result = check_struct(type, empty, "", violation);
 	json_object_put(empty);
 	return result;
 }

@@ -90,7 +90,7 @@ static void wipe_text(struct json_object *text, void *owner)
 		       (size_t)json_object_get_string_len(text));
 }
 
-static int wipe_at_end(struct json_object *object, int flags, struct json_object *parent,
+static int wipe_on_free(struct json_object *object, int flags, struct json_object *parent,
 		       const char *key, size_t *index, void *owner)
 {
 	if (json_object_is_type(object, json_type_string))
@@ -110,7 +110,7 @@ static void tokener_freep(struct json_tokener **tokener)
 	explicit_bzero((*tokener)->pb->buf, (size_t)(*tokener)->pb->size);
 	for (int i = 0; i <= (*tokener)->depth; i++)
 		if ((*tokener)->stack[i].current)
-			json_c_visit((*tokener)->stack[i].current, 0, wipe_at_end, NULL);
+			json_c_visit((*tokener)->stack[i].current, 0, wipe_on_free, NULL);
 	json_tokener_free(*tokener);
 }
 
@@ -148,7 +148,7 @@ static struct json_object *parse_json(const char *text, size_t length, struct fa
 		return NULL;
 	}
 	if (object)
-		json_c_visit(object, 0, wipe_at_end, NULL);
+		json_c_visit(object, 0, wipe_on_free, NULL);
 	if (!json_object_is_type(object, json_type_object)) {
 		json_object_put(object);
 		fault_set(fault, -EBADMSG, "message is not a JSON object");

@@ -36,7 +36,7 @@ struct parser {
 	struct fault *fault;
 };
 
-static int complain(struct parser *parser, const char *what)
+static int syntax_error(struct parser *parser, const char *what)
 {
 	return fault_set(parser->fault, -EINVAL, "line %u: %s", parser->line, what);
 }
@@ -65,7 +65,7 @@ static void *grow(void *place, size_t *count, size_t size)
 	return bytes;
 }
 
-static void skip_blanks(struct parser *parser)
+static void skip_whitespace(struct parser *parser)
 {
 	for (;; parser->at++) {
 		if (*parser->at == '\n') {
@@ -86,7 +86,7 @@ static bool accept(struct parser *parser, const char *token)
 {
 	const size_t length = strlen(token);
 
-	skip_blanks(parser);
+	skip_whitespace(parser);
 	if (strncmp(parser->at, token, length) != 0)
 		return false;
 	parser->at += length;
@@ -105,7 +105,7 @@ static const char *read_word(struct parser *parser, bool dotted)
 	size_t length = 0;
 	char **word;
 
-	skip_blanks(parser);
+	skip_whitespace(parser);
 	while (word_character(parser->at[length], dotted))
 		length++;
 	if (length == 0)
@@ -124,9 +124,9 @@ static int read_type(struct parser *parser, struct idl_type *type, unsigned int 
 static int read_fields(struct parser *parser, struct idl_type *type, unsigned int depth)
 {
 	if (depth > TYPE_DEPTH_MAX)
-		return complain(parser, "types nest too deeply");
+		return syntax_error(parser, "types nest too deeply");
 	if (!accept(parser, "("))
-		return complain(parser, "expected '('");
+		return syntax_error(parser, "expected '('");
 	type->kind = IDL_STRUCT;
 	if (accept(parser, ")"))
 		return 0;
@@ -136,12 +136,12 @@ static int read_fields(struct parser *parser, struct idl_type *type, unsigned in
 		const bool typed = accept(parser, ":");
 
 		if (!name)
-			return complain(parser, "expected a field name");
+			return syntax_error(parser, "expected a field name");
 		for (size_t i = 0; i < type->field_count; i++)
 			if (strcmp(type->fields[i].name, name) == 0)
-				return complain(parser, "two fields have one name");
+				return syntax_error(parser, "two fields have one name");
 		if (type->field_count > 0 && typed != (type->kind == IDL_STRUCT))
-			return complain(parser, "fields and values are mixed");
+			return syntax_error(parser, "fields and values are mixed");
 		type->kind = typed ? IDL_STRUCT : IDL_ENUM;
 		field = grow(&type->fields, &type->field_count, sizeof(*field));
 		if (!field)
@@ -156,7 +156,7 @@ static int read_fields(struct parser *parser, struct idl_type *type, unsigned in
 				return result;
 		}
 	} while (accept(parser, ","));
-	return accept(parser, ")") ? 0 : complain(parser, "expected ')'");
+	return accept(parser, ")") ? 0 : syntax_error(parser, "expected ')'");
 }
 
 static int read_element(struct parser *parser, struct idl_type *type, unsigned int depth)
@@ -170,12 +170,12 @@ static int read_element(struct parser *parser, struct idl_type *type, unsigned i
 	};
 	const char *name;
 
-	skip_blanks(parser);
+	skip_whitespace(parser);
 	if (*parser->at == '(')
 		return read_fields(parser, type, depth);
 	name = read_word(parser, false);
 	if (!name)
-		return complain(parser, "expected a type");
+		return syntax_error(parser, "expected a type");
 	for (size_t i = 0; i < ARRAY_SIZE(basics); i++) {
 		if (strcmp(name, basics[i].name) == 0) {
 			type->kind = basics[i].kind;
@@ -212,7 +212,7 @@ static int read_method(struct parser *parser, const char *name)
 	if (result < 0)
 		return result;
 	if (!accept(parser, "->"))
-		return complain(parser, "expected '->'");
+		return syntax_error(parser, "expected '->'");
 	return read_fields(parser, &method->out, 0);
 }
 
@@ -222,7 +222,7 @@ static int read_member(struct parser *parser, const char *keyword)
 	const char *name = read_word(parser, false);
 
 	if (!name)
-		return complain(parser, "expected a name");
+		return syntax_error(parser, "expected a name");
 	if (strcmp(keyword, "method") == 0)
 		return read_method(parser, name);
 	if (strcmp(keyword, "type") == 0) {
@@ -242,27 +242,27 @@ static int read_member(struct parser *parser, const char *keyword)
 		error->name = name;
 		return read_fields(parser, &error->parameters, 0);
 	}
-	return complain(parser, "expected type, method or error");
+	return syntax_error(parser, "expected type, method or error");
 }
 
 static int read_interface(struct parser *parser)
 {
 	if (!accept(parser, "interface"))
-		return complain(parser, "expected 'interface'");
+		return syntax_error(parser, "expected 'interface'");
 	parser->idl->name = read_word(parser, true);
 	if (!parser->idl->name)
-		return complain(parser, "expected the interface's name");
+		return syntax_error(parser, "expected the interface's name");
 	for (;;) {
 		const char *keyword;
 		int result;
 
 		parser->marked_read = false;
-		skip_blanks(parser);
+		skip_whitespace(parser);
 		if (*parser->at == '\0')
 			return 0;
 		keyword = read_word(parser, false);
 		if (!keyword)
-			return complain(parser, "expected type, method or error");
+			return syntax_error(parser, "expected type, method or error");
 		result = read_member(parser, keyword);
 		if (result < 0)
 			return result;

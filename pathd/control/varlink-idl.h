@@ -88,7 +88,7 @@ const struct idl_method *idl_method_at(const struct idl *idl, size_t index);
 const struct idl_error *idl_error_find(const struct idl *idl, const char *name);
 
 /** The reason why idl_check() failed. */
-struct idl_complaint {
+struct idl_violation {
 	char parameter[IDL_PARAMETER_MAX]; /* such as paths[2].weight */
 	char allowed[IDL_ALLOWED_MAX]; /* valid values, separated by ", "; may be "" */
 	char reason[160];
@@ -100,7 +100,7 @@ struct idl_complaint {
  * It rejects unknown and missing members, wrong types, invalid enum values, numbers that exceed 64
  * bits and strings that contain a NUL.
  *
- * Returns 0, or -EINVAL with the details in @complaint.
+ * Returns 0, or -EINVAL with the details in @violation.
  */
 int idl_check(const struct idl_type *type, struct json_object *object,
-	      struct idl_complaint *complaint);
+	      struct idl_violation *violation);

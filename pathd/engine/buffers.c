@@ -27,7 +27,7 @@ size_t buffers_left(const struct buffers *buffers)
 	return buffers->bytes_max - MIN_OF(buffers->used_bytes, buffers->bytes_max);
 }
 
-static void *take_kept(struct buffers *buffers, unsigned int class)
+static void *pop_cached(struct buffers *buffers, unsigned int class)
 {
 	void *buffer = buffers->free[class];
 
@@ -39,33 +39,33 @@ static void *take_kept(struct buffers *buffers, unsigned int class)
 }
 
 /* Free cached buffers, largest first, until at most @bytes remain cached. */
-static void free_kept(struct buffers *buffers, size_t bytes)
+static void shrink_cache(struct buffers *buffers, size_t bytes)
 {
 	for (unsigned int class = BUFFER_CLASSES; class-- > 0;)
 		while (buffers->free[class] && buffers->kept_bytes > bytes)
-			free(take_kept(buffers, class));
+			free(pop_cached(buffers, class));
 }
 
-static void *make(struct buffers *buffers, size_t size)
+static void *allocate(struct buffers *buffers, size_t size)
 {
 	const size_t left = buffers_left(buffers);
 	void *buffer;
 
-	free_kept(buffers, left - MIN_OF(size, left));
+	shrink_cache(buffers, left - MIN_OF(size, left));
 	buffer = aligned_alloc(4096, size);
 	if (buffer || buffers->kept_bytes == 0)
 		return buffer;
-	free_kept(buffers, 0);
+	shrink_cache(buffers, 0);
 	return aligned_alloc(4096, size);
 }
 
 void *buffer_get(struct buffers *buffers, size_t bytes)
 {
 	const unsigned int class = class_of(bytes);
-	void *buffer = take_kept(buffers, class);
+	void *buffer = pop_cached(buffers, class);
 
 	if (!buffer)
-		buffer = make(buffers, size_of(class));
+		buffer = allocate(buffers, size_of(class));
 	if (buffer)
 		buffers->used_bytes += size_of(class);
 	return buffer;
@@ -92,5 +92,5 @@ void buffer_put(struct buffers *buffers, void *buffer, size_t bytes)
 
 void buffers_close(struct buffers *buffers)
 {
-	free_kept(buffers, 0);
+	shrink_cache(buffers, 0);
 }

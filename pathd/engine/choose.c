@@ -12,7 +12,7 @@
 #define POLICY_NUMBER_ROUND_ROBIN 2
 #define POLICY_NUMBER_ROUND_ROBIN_SUBSET 3
 #define POLICY_NUMBER_LEAST_QUEUE_DEPTH 4
-#define TURN_BYTES (32 * 1024)
+#define RUN_BYTES (32 * 1024)
 
 static struct engine_path *find_path(struct engine_map *map, uint32_t path_id)
 {
@@ -71,7 +71,7 @@ void path_drop(struct io *io)
 	io->path = NULL;
 }
 
-static bool admits(const struct table_path *entry, const struct engine_path *path)
+static bool is_reenabled(const struct table_path *entry, const struct engine_path *path)
 {
 	return path->config.nexus != entry->path.nexus ||
 	       path->config.admission != entry->path.admission;
@@ -93,9 +93,9 @@ static void list_path(struct engine_map *map, const struct table_path *entry)
 		path_counters_put(path->counters);
 		path->counters = path_counters_get(entry->counters);
 	}
-	if (admits(entry, path)) {
+	if (is_reenabled(entry, path)) {
 		path->failed = false;
-		path->contested = false;
+		path->had_conflict = false;
 	}
 	path->config = entry->path;
 	path->listed = true;
@@ -131,7 +131,7 @@ static bool usable(const struct worker *worker, const struct engine_path *path)
 	const struct link *link = worker->links[path->config.session_id];
 
 	return path->listed && !path->failed && path->config.weight != POLICY_WEIGHT_NEVER &&
-	       link_admits(link, path->config.nexus) && link_trusts(link, &path->config);
+	       link_accepts_io(link, path->config.nexus) && link_path_is_verified(link, &path->config);
 }
 
 static void save_positions(struct map_choice *choice)
@@ -159,7 +159,7 @@ static void derive_candidates(struct worker *worker, struct engine_map *map)
 	struct engine_path *path;
 
 	choice->count = 0;
-	choice->turn = (struct map_turn){ 0 };
+	choice->turn = (struct map_path_run){ 0 };
 	memset(choice->memory, 0, sizeof(choice->memory));
 	list_for_each(path, &map->paths, node) {
 		if (path->config.group != group || !usable(worker, path))
@@ -178,35 +178,35 @@ static void derive_candidates(struct worker *worker, struct engine_map *map)
 static void on_candidates(struct worker *worker, struct engine_map *map)
 {
 	if (map->choice.count == 0)
-		map_starve(worker, map);
+		map_on_no_path(worker, map);
 	else
-		map_feed(worker, map);
+		map_on_usable_path(worker, map);
 }
 
 /*
  * The reservation keys have been checked. Resume the I/O that waited for that, and report the next
  * conflict without rate limiting.
  */
-static void end_contest(struct worker *worker, struct engine_map *map)
+static void on_keys_checked(struct worker *worker, struct engine_map *map)
 {
 	struct engine_path *path;
 
 	list_for_each(path, &map->paths, node)
 		path->told = NULL;
-	io_end_contest(worker, map);
+	io_resume_conflicted(worker, map);
 }
 
-static void follow_reservation(struct worker *worker, struct engine_map *map,
+static void apply_reservation(struct worker *worker, struct engine_map *map,
 			       const struct map_reservation *before)
 {
 	const struct map_reservation *now = &map->reservation;
 
 	if (now->blocked)
-		map_refuse(worker, map, EBADE);
+		map_fail_all_io(worker, map, EBADE);
 	else
 		map->refusal = 0;
 	if (now->checks != before->checks || now->protected != before->protected)
-		end_contest(worker, map);
+		on_keys_checked(worker, map);
 }
 
 void map_rebuild(struct worker *worker, struct engine_map *map)
@@ -216,7 +216,7 @@ void map_rebuild(struct worker *worker, struct engine_map *map)
 	save_positions(&map->choice);
 	map->choice.count = 0; /* read_table() may free paths */
 	read_table(map);
-	follow_reservation(worker, map, &before);
+	apply_reservation(worker, map, &before);
 	derive_candidates(worker, map);
 	on_candidates(worker, map);
 }
@@ -252,68 +252,68 @@ void maps_on_session(struct worker *worker, uint32_t session_id)
 	}
 }
 
-static bool has_doubts(const struct worker *worker, const struct map_choice *choice)
+static bool has_unverified_path(const struct worker *worker, const struct map_choice *choice)
 {
 	for (size_t i = 0; i < choice->count; i++) {
 		const struct plane_path *path = &choice->paths[i]->config;
 
-		if (!link_trusts(worker->links[path->session_id], path))
+		if (!link_path_is_verified(worker->links[path->session_id], path))
 			return true;
 	}
 	return false;
 }
 
-void maps_on_doubt(struct worker *worker)
+void maps_on_revalidate(struct worker *worker)
 {
 	struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node) {
-		if (has_doubts(worker, &map->choice))
+		if (has_unverified_path(worker, &map->choice))
 			rebuild_choice(worker, map);
 	}
 }
 
-static bool goes_round(const struct map_choice *choice)
+static bool is_round_robin(const struct map_choice *choice)
 {
 	return choice->policy->number == POLICY_NUMBER_ROUND_ROBIN ||
 	       choice->policy->number == POLICY_NUMBER_ROUND_ROBIN_SUBSET;
 }
 
-static bool takes_turns(const struct map_choice *choice)
+static bool uses_runs(const struct map_choice *choice)
 {
-	return goes_round(choice) || choice->policy->number == POLICY_NUMBER_LEAST_QUEUE_DEPTH;
+	return is_round_robin(choice) || choice->policy->number == POLICY_NUMBER_LEAST_QUEUE_DEPTH;
 }
 
 /*
  * Return whether @io continues the current run on one path. Small I/Os from the same pass stay
  * together, so that one system call sends them and one receives their responses.
  */
-static bool turn_lasts(struct map_turn *turn, const struct policy_io *io, uint64_t now_ns)
+static bool run_continues(struct map_path_run *run, const struct policy_io *io, uint64_t now_ns)
 {
-	if (turn->ios_left > 0) {
-		turn->ios_left--;
+	if (run->ios_left > 0) {
+		run->ios_left--;
 		return true;
 	}
-	if (turn->pass_ns != now_ns || turn->bytes_left < io->bytes)
+	if (run->pass_ns != now_ns || run->bytes_left < io->bytes)
 		return false;
-	turn->bytes_left -= io->bytes;
+	run->bytes_left -= io->bytes;
 	return true;
 }
 
-static size_t ask_policy(struct map_choice *choice, const struct policy_io *io, uint64_t now_ns)
+static size_t run_policy(struct map_choice *choice, const struct policy_io *io, uint64_t now_ns)
 {
-	const bool in_turns = takes_turns(choice);
+	const bool with_runs = uses_runs(choice);
 	size_t index;
 
-	if (in_turns && turn_lasts(&choice->turn, io, now_ns))
+	if (with_runs && run_continues(&choice->turn, io, now_ns))
 		return choice->turn.index;
 	index = choice->policy->choose(choice->memory, choice->candidates, choice->count, io);
 	assert(index < choice->count);
-	if (in_turns)
-		choice->turn = (struct map_turn){
+	if (with_runs)
+		choice->turn = (struct map_path_run){
 			.index = index,
-			.ios_left = goes_round(choice) ? choice->rr_min_io - 1 : 0,
-			.bytes_left = io->bytes < TURN_BYTES ? TURN_BYTES - io->bytes : 0,
+			.ios_left = is_round_robin(choice) ? choice->rr_min_io - 1 : 0,
+			.bytes_left = io->bytes < RUN_BYTES ? RUN_BYTES - io->bytes : 0,
 			.pass_ns = now_ns,
 		};
 	return index;
@@ -335,21 +335,21 @@ static size_t choose_index(struct map_choice *choice, const struct io *io, uint6
 				return i;
 		}
 	}
-	index = ask_policy(choice, &policy_io, now_ns);
+	index = run_policy(choice, &policy_io, now_ns);
 	if (io->other_path && choice->paths[index] == io->path)
 		index = (index + 1) % choice->count;
 	return index;
 }
 
-static bool has_room(const struct map_choice *choice, size_t index)
+static bool has_free_slot(const struct map_choice *choice, size_t index)
 {
-	return link_has_room(link_of_load(choice->candidates[index].nexus));
+	return link_has_free_slot(link_of_load(choice->candidates[index].nexus));
 }
 
-void map_await_room(struct worker *worker, const struct engine_map *map)
+void map_watch_windows(struct worker *worker, const struct engine_map *map)
 {
 	for (size_t i = 0; i < map->choice.count; i++)
-		link_await_room(worker, link_of_load(map->choice.candidates[i].nexus));
+		link_watch_window(worker, link_of_load(map->choice.candidates[i].nexus));
 }
 
 bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns)
@@ -357,7 +357,7 @@ bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns)
 	struct map_choice *choice = &map->choice;
 	size_t index = choice->count > 1 ? choose_index(choice, io, now_ns) : 0;
 
-	for (size_t tried = 1; !has_room(choice, index); tried++) {
+	for (size_t tried = 1; !has_free_slot(choice, index); tried++) {
 		if (tried == choice->count)
 			return false;
 		index = (index + 1) % choice->count;

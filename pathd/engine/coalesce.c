@@ -41,7 +41,7 @@ static bool stalled(struct link_coalescing *coalescing, const struct iscsi_sessi
 	return coalescing->stalled;
 }
 
-static uint32_t wanted(const struct link *link)
+static uint32_t desired_low_water(const struct link *link)
 {
 	const uint32_t depth = iscsi_session_outstanding(link->session);
 	uint64_t bytes = iscsi_session_expected_bytes(link->session);
@@ -61,7 +61,7 @@ void link_coalesce(struct worker *worker, struct link *link)
 
 	if (!coalescing->allowed)
 		return;
-	bytes = stalled(coalescing, link->session) ? 1 : wanted(link);
+	bytes = stalled(coalescing, link->session) ? 1 : desired_low_water(link);
 	/* Each change costs a system call, so keep a value that is close enough. */
 	if (bytes == 1 || coalescing->low_water > bytes || coalescing->low_water < bytes / 2)
 		set_low_water(link, bytes);

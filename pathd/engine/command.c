@@ -50,7 +50,7 @@ static void finish(struct worker *worker, struct call *call, enum plane_outcome 
 static enum plane_outcome outcome_of(enum iscsi_outcome outcome)
 {
 	switch (outcome) {
-	case ISCSI_OUTCOME_ANSWERED:
+	case ISCSI_OUTCOME_STATUS:
 		break;
 	case ISCSI_OUTCOME_TARGET_FAILURE: /* result unknown, as after a lost connection */
 		return PLANE_OUTCOME_LOST;
@@ -62,10 +62,10 @@ static enum plane_outcome outcome_of(enum iscsi_outcome outcome)
 	case ISCSI_OUTCOME_ABORTED:
 		return PLANE_OUTCOME_TIMEOUT;
 	}
-	return PLANE_OUTCOME_ANSWERED;
+	return PLANE_OUTCOME_RESPONSE;
 }
 
-static bool leads_to(const struct engine_map *map, uint32_t session_id, uint64_t lun)
+static bool map_has_path(const struct engine_map *map, uint32_t session_id, uint64_t lun)
 {
 	const struct engine_path *path;
 
@@ -80,17 +80,17 @@ static bool leads_to(const struct engine_map *map, uint32_t session_id, uint64_t
  * A deferred error means that a write has failed after it completed with GOOD. The target reports
  * it only once, so record it for the next flush.
  */
-static void keep_deferred_error(struct worker *worker, const struct plane_command *command)
+static void record_deferred_error(struct worker *worker, const struct plane_command *command)
 {
 	struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node) {
-		if (leads_to(map, command->session_id, command->lun))
+		if (map_has_path(map, command->session_id, command->lun))
 			map->deferred_error = true;
 	}
 }
 
-static void hear(struct worker *worker, const struct call *call)
+static void check_sense(struct worker *worker, const struct call *call)
 {
 	const struct plane_command *command = call->command;
 	struct dsm_outcome outcome = {
@@ -102,9 +102,9 @@ static void hear(struct worker *worker, const struct call *call)
 	if (!scsi_sense_decode(call->result.sense, call->result.sense_length, &outcome.sense))
 		return;
 	if (outcome.sense.deferred)
-		keep_deferred_error(worker, command);
+		record_deferred_error(worker, command);
 	else if (outcome.sense.key == SCSI_KEY_UNIT_ATTENTION && !command->bring_up)
-		link_hear(worker, worker->links[command->session_id], dsm_classify(&outcome));
+		link_on_lun_events(worker, worker->links[command->session_id], dsm_classify(&outcome));
 }
 
 static void on_done(struct worker *worker, struct link_task *task,
@@ -117,10 +117,10 @@ static void on_done(struct worker *worker, struct link_task *task,
 	call->result.sense_length = MIN_OF(result->sense_bytes, (uint32_t)PLANE_SENSE_MAX);
 	if (result->sense)
 		memcpy(call->result.sense, result->sense, call->result.sense_length);
-	hear(worker, call);
-	if (link_reset_ended(worker->links[call->command->session_id], result)) {
+	check_sense(worker, call);
+	if (link_aborted_by_reset(worker->links[call->command->session_id], result)) {
 		call->result.status = SCSI_TASK_ABORTED;
-		finish(worker, call, PLANE_OUTCOME_ANSWERED);
+		finish(worker, call, PLANE_OUTCOME_RESPONSE);
 		return;
 	}
 	finish(worker, call, outcome_of(result->outcome));
@@ -191,7 +191,7 @@ void link_submit_calls(struct worker *worker, struct link *link)
 	list_for_each_safe(call, after, &link->calls, node) {
 		if (submit(worker, link, call))
 			continue;
-		link_await_room(worker, link);
+		link_watch_window(worker, link);
 		if (call->deadline_ms <= worker->clock.now_ms) {
 			list_remove(&call->node);
 			finish(worker, call, PLANE_OUTCOME_NOT_SENT);
@@ -204,7 +204,7 @@ void link_submit_calls(struct worker *worker, struct link *link)
 
 /* ---- resets ---- */
 
-static void end_tasks(struct worker *worker, const struct engine_path *path)
+static void abort_task_set(struct worker *worker, const struct engine_path *path)
 {
 	struct link *link = worker->links[path->config.session_id];
 
@@ -212,7 +212,7 @@ static void end_tasks(struct worker *worker, const struct engine_path *path)
 		return;
 	iscsi_session_manage(link->session, ISCSI_TASK_ABORT_TASK_SET, path->config.lun,
 			     link->timers.abort_timeout_ms, NULL);
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 }
 
 /*
@@ -220,18 +220,18 @@ static void end_tasks(struct worker *worker, const struct engine_path *path)
  * (SPC-4, "Control mode page"), the target does not report that, and the commands would wait until
  * they time out. So send ABORT TASK SET on those sessions.
  */
-static void end_tasks_elsewhere(struct worker *worker, const struct link *link, uint64_t lun)
+static void abort_on_other_sessions(struct worker *worker, const struct link *link, uint64_t lun)
 {
 	const struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node) {
 		const struct engine_path *path;
 
-		if (!leads_to(map, link->session_id, lun))
+		if (!map_has_path(map, link->session_id, lun))
 			continue;
 		list_for_each(path, &map->paths, node) {
 			if (path->holders > 0 && path->config.session_id != link->session_id)
-				end_tasks(worker, path);
+				abort_task_set(worker, path);
 		}
 	}
 }
@@ -243,17 +243,17 @@ void link_on_reset(struct worker *worker, struct link *link,
 	enum plane_outcome outcome = PLANE_OUTCOME_TIMEOUT;
 
 	if (management->answered)
-		outcome = management->answer == ISCSI_TASK_ANSWER_COMPLETE ? PLANE_OUTCOME_ANSWERED
+		outcome = management->answer == ISCSI_TASK_ANSWER_COMPLETE ? PLANE_OUTCOME_RESPONSE
 									   : PLANE_OUTCOME_NOT_SENT;
-	if (outcome == PLANE_OUTCOME_ANSWERED)
-		end_tasks_elsewhere(worker, link, call->command->lun);
+	if (outcome == PLANE_OUTCOME_RESPONSE)
+		abort_on_other_sessions(worker, link, call->command->lun);
 	list_remove(&call->node);
 	finish(worker, call, outcome);
 }
 
 /* ---- connection loss, and submission from the main loop ---- */
 
-static void end_all(struct worker *worker, struct list *calls, enum plane_outcome outcome)
+static void finish_all(struct worker *worker, struct list *calls, enum plane_outcome outcome)
 {
 	while (!list_empty(calls)) {
 		struct call *call = list_first(calls, struct call, node);
@@ -263,10 +263,10 @@ static void end_all(struct worker *worker, struct list *calls, enum plane_outcom
 	}
 }
 
-void link_end_calls(struct worker *worker, struct link *link)
+void link_fail_calls(struct worker *worker, struct link *link)
 {
-	end_all(worker, &link->calls, PLANE_OUTCOME_NOT_SENT);
-	end_all(worker, &link->resets, PLANE_OUTCOME_LOST);
+	finish_all(worker, &link->calls, PLANE_OUTCOME_NOT_SENT);
+	finish_all(worker, &link->resets, PLANE_OUTCOME_LOST);
 }
 
 static void run_execute(void *context, struct message *message)
@@ -281,12 +281,12 @@ static void run_execute(void *context, struct message *message)
 	}
 	call->deadline_ms = worker->clock.now_ms + call->command->timeout_ms;
 	list_append(&link->calls, &call->node);
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 }
 
 void engine_execute(struct plane *plane, struct plane_command *command)
 {
-	struct call *call = engine_new_order(plane, sizeof(*call));
+	struct call *call = engine_alloc_message(plane, sizeof(*call));
 
 	list_init(&call->node);
 	call->command = command;

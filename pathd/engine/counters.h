@@ -46,7 +46,7 @@ struct session_counters {
 	uint64_t pings;
 	uint64_t aborts;
 	uint64_t digest_errors;
-	uint32_t lost_units;  /* LUNs with unacknowledged writes from the last connection */
+	uint32_t unacked_lun_count;  /* LUNs with unacknowledged writes from the last connection */
 	uint16_t time2wait_s; /* from the last Logout Response */
 };
 

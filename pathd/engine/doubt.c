@@ -12,29 +12,29 @@
 #include "link.h"
 #include "map.h"
 
-#define HOLDS_MAX 8 /* our limit: revalidations in a burst */
-#define CALM_MS 500 /* after the burst, one per this interval */
+#define REVALIDATE_BURST 8 /* our limit: revalidations in a burst */
+#define REVALIDATE_INTERVAL_MS 500 /* after the burst, one per this interval */
 
-bool unrest_allows(struct link_unrest *unrest, uint64_t now_ms)
+bool change_limit_allows(struct link_change_limit *change_limit, uint64_t now_ms)
 {
-	const uint64_t calm = (now_ms - unrest->since_ms) / CALM_MS;
+	const uint64_t intervals = (now_ms - change_limit->since_ms) / REVALIDATE_INTERVAL_MS;
 
-	unrest->since_ms += calm * CALM_MS;
-	unrest->holds -= (uint32_t)MIN_OF(calm, (uint64_t)unrest->holds);
-	unrest->due = unrest->holds == HOLDS_MAX;
-	unrest->holds += !unrest->due;
-	return !unrest->due;
+	change_limit->since_ms += intervals * REVALIDATE_INTERVAL_MS;
+	change_limit->holds -= (uint32_t)MIN_OF(intervals, (uint64_t)change_limit->holds);
+	change_limit->due = change_limit->holds == REVALIDATE_BURST;
+	change_limit->holds += !change_limit->due;
+	return !change_limit->due;
 }
 
-void link_hear_luns(struct worker *worker, struct link *heard)
+void link_on_luns_changed(struct worker *worker, struct link *origin)
 {
-	struct link_unrest *unrest = &heard->unrest;
+	struct link_change_limit *change_limit = &origin->change_limit;
 
-	if (unrest_allows(unrest, worker->clock.now_ms))
-		link_doubt(worker, heard);
+	if (change_limit_allows(change_limit, worker->clock.now_ms))
+		link_revalidate(worker, origin);
 	else
-		timer_arm_sooner(&worker->timers, &heard->timer,
-				 (unrest->since_ms + CALM_MS) * NS_PER_MS);
+		timer_arm_sooner(&worker->timers, &origin->timer,
+				 (change_limit->since_ms + REVALIDATE_INTERVAL_MS) * NS_PER_MS);
 }
 
 /*
@@ -42,33 +42,33 @@ void link_hear_luns(struct worker *worker, struct link *heard)
  * otherwise keep all other LUNs of its target from completing any I/O. A change that a LUN reports
  * about itself is always handled immediately.
  */
-void link_hear(struct worker *worker, struct link *heard, const struct dsm_rule *rule)
+void link_on_lun_events(struct worker *worker, struct link *origin, const struct dsm_rule *rule)
 {
-	const uint32_t doubt = rule->events & DSM_EVENTS_DOUBT;
+	const uint32_t lun_events = rule->events & DSM_EVENTS_REVALIDATE;
 
-	if (doubt == DSM_EVENT_LUNS)
-		link_hear_luns(worker, heard);
-	else if (doubt != 0)
-		link_doubt(worker, heard);
+	if (lun_events == DSM_EVENT_LUNS)
+		link_on_luns_changed(worker, origin);
+	else if (lun_events != 0)
+		link_revalidate(worker, origin);
 }
 
-void link_doubt(struct worker *worker, struct link *heard)
+void link_revalidate(struct worker *worker, struct link *origin)
 {
 	bool in_use = false;
 	struct link *link;
 
 	worker->doubts++;
-	heard->unrest.due = false;
+	origin->change_limit.due = false;
 	list_for_each(link, &worker->open_links, node) {
-		if (link != heard && (heard->target == 0 || link->target != heard->target))
+		if (link != origin && (origin->target == 0 || link->target != origin->target))
 			continue;
-		link->unrest = heard->unrest;
+		link->change_limit = origin->change_limit;
 		link->doubts = worker->doubts;
 		in_use |= link->in_use;
 		link->in_use = false;
 	}
-	engine_tell_doubt(worker, heard);
+	engine_notify_luns_suspect(worker, origin);
 	/* A thousand LUNs may report the same change in a row. Rebuild the maps only once. */
 	if (in_use)
-		maps_on_doubt(worker);
+		maps_on_revalidate(worker);
 }

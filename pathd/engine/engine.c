@@ -15,18 +15,18 @@
 
 #define RESERVE_BYTES (4 << 20) /* the C library requests memory in 1 MiB steps */
 
-void *engine_new_order(struct plane *plane, size_t bytes)
+void *engine_alloc_message(struct plane *plane, size_t bytes)
 {
-	void *order = calloc(1, bytes);
+	void *message = calloc(1, bytes);
 
-	if (!order) {
+	if (!message) {
 		free(take(plane->reserve));
-		order = calloc(1, bytes);
+		message = calloc(1, bytes);
 	} else if (!plane->reserve) {
 		plane->reserve = malloc(RESERVE_BYTES);
 	}
-	assert(order);
-	return order;
+	assert(message);
+	return message;
 }
 
 static int on_inbox(sd_event_source *source, int fd, uint32_t revents, void *userdata)
@@ -42,7 +42,7 @@ static void free_plane(struct plane *plane)
 	if (!plane)
 		return;
 	sd_event_source_disable_unref(plane->source);
-	engine_maps_forget(plane);
+	engine_maps_unlink(plane);
 	mailbox_close(&plane->inbox);
 	for (size_t i = 0; plane->sessions && i < PLANE_SESSIONS_MAX; i++)
 		free(plane->sessions[i]);
@@ -143,10 +143,10 @@ const struct plane_ops plane_engine = {
 	.session_retime = engine_session_retime,
 	.session_logout = engine_session_logout,
 	.session_drop = engine_session_drop,
-	.session_proven = engine_session_proven,
-	.session_lost = engine_session_lost,
+	.session_drained = engine_session_drained,
+	.session_unacked_luns = engine_session_unacked_luns,
 	.session_barrier = engine_session_barrier,
-	.session_doubt = engine_session_doubt,
+	.session_revalidate = engine_session_revalidate,
 	.execute = engine_execute,
 	.map_publish = engine_map_publish,
 	.map_remove = engine_map_remove,

@@ -27,7 +27,7 @@ struct engine_table;
 /** The main loop's state for one session ID. */
 struct session_entry {
 	bool attached;
-	struct link_lost lost;            /* unacknowledged writes of the last connection */
+	struct link_unacked_luns lost;            /* unacknowledged writes of the last connection */
 	struct session_counters counters; /* written by the I/O thread */
 };
 
@@ -55,36 +55,36 @@ struct plane {
  * Must not fail, because unacknowledged writes may be waiting for the message. If clients or other
  * users have exhausted memory, it frees a reserve and retries.
  */
-void *engine_new_order(struct plane *plane, size_t bytes);
+void *engine_alloc_message(struct plane *plane, size_t bytes);
 
 /*
  * notice.c: notifications from the I/O thread to the main loop. A notification is dropped if it
  * cannot be allocated. While the main loop is not reading, clients and targets can cause only a
  * bounded number of messages.
  */
-void engine_tell_map_starved(struct worker *worker, uint32_t map_id, bool starved);
-void engine_tell_map_expired(struct worker *worker, uint32_t map_id);
-void engine_tell_map_clients(struct worker *worker, struct engine_map *map);
-void engine_tell_verdict(struct worker *worker, uint32_t map_id, const struct plane_path *path,
+void engine_notify_no_path(struct worker *worker, uint32_t map_id, bool no_path);
+void engine_notify_map_expired(struct worker *worker, uint32_t map_id);
+void engine_notify_map_clients(struct worker *worker, struct engine_map *map);
+void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
 			 const struct dsm_rule *rule);
-void engine_tell_doubt(struct worker *worker, struct link *link);
-void engine_tell_async(struct worker *worker, struct link *link, const struct plane_async *async);
+void engine_notify_luns_suspect(struct worker *worker, struct link *link);
+void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async);
 
 /* sessions.c */
 /** Report to the manager that a session's connection has closed. */
-void engine_session_ended(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			  const struct link_end *end);
+void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
+			  const struct link_down_info *end);
 int engine_session_attach(struct plane *plane, const struct plane_session_config *config,
 			  const struct iscsi_negotiated *negotiated, int fd, struct fault *fault);
 void engine_session_retime(struct plane *plane, uint32_t session_id,
 			   const struct plane_session_timers *timers);
 void engine_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms);
 void engine_session_drop(struct plane *plane, uint32_t session_id);
-void engine_session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
+void engine_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun);
 void engine_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out);
-size_t engine_session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
-void engine_session_doubt(struct plane *plane, uint32_t session_id);
+size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
+void engine_session_revalidate(struct plane *plane, uint32_t session_id);
 bool engine_session_stats(struct plane *plane, uint32_t session_id,
 			  struct plane_session_stats *out);
 
@@ -104,4 +104,4 @@ bool engine_map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
  * At shutdown, unlink the sockets of all maps. The maps themselves are in the inbox by then, and
  * are freed with it.
  */
-void engine_maps_forget(struct plane *plane);
+void engine_maps_unlink(struct plane *plane);

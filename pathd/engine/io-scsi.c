@@ -24,16 +24,16 @@ static struct iscsi_command command_of(const struct worker *worker, const struct
 }
 
 /** Fast path: nearly all commands are reads and writes, so they avoid the switch's jump table. */
-static bool encode_transfer(const struct io_order *order, uint8_t cdb[SCSI_CDB_SIZE],
+static bool encode_transfer(const struct io_spec *spec, uint8_t cdb[SCSI_CDB_SIZE],
 			    struct iscsi_command *command)
 {
-	if (order->kind == IO_READ) {
+	if (spec->kind == IO_READ) {
 		command->direction = ISCSI_DIRECTION_READ;
-		scsi_cdb_read_16(cdb, order->lba, order->blocks, order->fua);
+		scsi_cdb_read_16(cdb, spec->lba, spec->blocks, spec->fua);
 		return true;
 	}
-	if (order->kind == IO_WRITE) {
-		scsi_cdb_write_16(cdb, order->lba, order->blocks, order->fua);
+	if (spec->kind == IO_WRITE) {
+		scsi_cdb_write_16(cdb, spec->lba, spec->blocks, spec->fua);
 		return true;
 	}
 	return false;
@@ -42,12 +42,12 @@ static bool encode_transfer(const struct io_order *order, uint8_t cdb[SCSI_CDB_S
 /** Fill @cdb and the fields of @command that differ from a write. Returns the data buffer. */
 static uint8_t *encode(struct io *io, uint8_t cdb[SCSI_CDB_SIZE], struct iscsi_command *command)
 {
-	const struct io_order *order = &io->order;
+	const struct io_spec *spec = &io->order;
 	struct scsi_unmap_range range;
 
-	if (encode_transfer(order, cdb, command))
-		return order->data;
-	switch (order->kind) {
+	if (encode_transfer(spec, cdb, command))
+		return spec->data;
+	switch (spec->kind) {
 	case IO_READ:
 	case IO_WRITE:
 		break;
@@ -59,23 +59,23 @@ static uint8_t *encode(struct io *io, uint8_t cdb[SCSI_CDB_SIZE], struct iscsi_c
 		break;
 	case IO_UNMAP:
 		command->cdb_bytes = scsi_cdb_unmap(cdb, (uint16_t)sizeof(io->parameters));
-		range = (struct scsi_unmap_range){ order->lba, order->blocks };
+		range = (struct scsi_unmap_range){ spec->lba, spec->blocks };
 		scsi_unmap_list_encode(io->parameters, sizeof(io->parameters), &range, 1);
 		return io->parameters;
 	case IO_WRITE_SAME:
-		scsi_cdb_write_same_16(cdb, order->lba, order->blocks, 0);
+		scsi_cdb_write_same_16(cdb, spec->lba, spec->blocks, 0);
 		break;
 	case IO_WRITE_SAME_UNMAP:
-		scsi_cdb_write_same_16(cdb, order->lba, order->blocks, SCSI_WRITE_SAME_UNMAP);
+		scsi_cdb_write_same_16(cdb, spec->lba, spec->blocks, SCSI_WRITE_SAME_UNMAP);
 		break;
 	}
-	return order->data;
+	return spec->data;
 }
 
 static enum dsm_transport transport_of(enum iscsi_outcome outcome)
 {
 	switch (outcome) {
-	case ISCSI_OUTCOME_ANSWERED:
+	case ISCSI_OUTCOME_STATUS:
 		break;
 	case ISCSI_OUTCOME_TARGET_FAILURE:
 	case ISCSI_OUTCOME_REJECTED:
@@ -90,12 +90,12 @@ static enum dsm_transport transport_of(enum iscsi_outcome outcome)
 }
 
 /* Not inlined, so that successful completions do not pay for its registers and stack. */
-__attribute__((noinline)) static void on_trouble(struct worker *worker, struct io *io,
+__attribute__((noinline)) static void on_error(struct worker *worker, struct io *io,
 						 const struct iscsi_task_result *result,
 						 bool complete)
 {
-	const bool reset = link_reset_ended(worker->links[io->path->config.session_id], result);
-	const struct io_answer answer = {
+	const bool reset = link_aborted_by_reset(worker->links[io->path->config.session_id], result);
+	const struct io_response response = {
 		.transport = reset ? DSM_TRANSPORT_DELIVERED : transport_of(result->outcome),
 		.status = reset ? SCSI_TASK_ABORTED : result->status,
 		.complete = complete,
@@ -103,7 +103,7 @@ __attribute__((noinline)) static void on_trouble(struct worker *worker, struct i
 		.sense_length = result->sense_bytes,
 	};
 
-	io_on_answer(worker, io, &answer);
+	io_on_response(worker, io, &response);
 }
 
 static void on_done(struct worker *worker, struct link_task *task,
@@ -114,19 +114,19 @@ static void on_done(struct worker *worker, struct link_task *task,
 	bool complete;
 
 	/* The response may have come from a different LUN. */
-	if (!link_trusts(link, &io->path->config)) {
-		io_on_doubt(worker, io);
+	if (!link_path_is_verified(link, &io->path->config)) {
+		io_on_suspect_lun(worker, io);
 		return;
 	}
 	/* An overflow residual means that the LUN's block size differs from the one we know. */
 	complete = (result->transferred_bytes == io->order.bytes &&
 		    result->residual.overflow_bytes == 0) ||
 		   io->order.kind > IO_WRITE;
-	if (result->outcome == ISCSI_OUTCOME_ANSWERED && result->status == SCSI_GOOD && complete) {
+	if (result->outcome == ISCSI_OUTCOME_STATUS && result->status == SCSI_GOOD && complete) {
 		io_on_good(worker, io);
 		return;
 	}
-	on_trouble(worker, io, result, complete);
+	on_error(worker, io, result, complete);
 }
 
 static void on_lost(struct worker *worker, struct link_task *task, struct link *link, bool sent)
@@ -134,7 +134,7 @@ static void on_lost(struct worker *worker, struct link_task *task, struct link *
 	const uint64_t lun = task->lun;
 
 	if (io_on_lost(worker, container_of(task, struct io, task), sent))
-		link_note_lost(link, lun);
+		link_note_unacked(link, lun);
 }
 
 void io_submit_command(struct worker *worker, struct io *io)

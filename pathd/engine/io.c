@@ -22,10 +22,10 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->given_up = 0;
 	counter_add(map->counters.inflight, 1);
 	counter_add(map->counters.ios, 1);
-	io_refresh(worker, io);
+	io_requeue(worker, io);
 }
 
-void io_refresh(struct worker *worker, struct io *io)
+void io_requeue(struct worker *worker, struct io *io)
 {
 	io->state = IO_FRESH;
 	list_append(&worker->fresh, &io->node);
@@ -44,7 +44,7 @@ static void count_finish(const struct worker *worker, struct engine_map *map, co
 }
 
 /* Not inlined, so that the common case in io_finish() is a tail call that needs no stack frame. */
-__attribute__((noinline)) static void finish_apart(struct worker *worker, struct io *io, int error)
+__attribute__((noinline)) static void finish_slow_path(struct worker *worker, struct io *io, int error)
 {
 	struct engine_map *map = io->map;
 
@@ -52,7 +52,7 @@ __attribute__((noinline)) static void finish_apart(struct worker *worker, struct
 		order_remove(worker, io);
 	io->done(worker, io, error);
 	if (map->removed)
-		map_settle(worker, map);
+		map_reap(worker, map);
 }
 
 void io_finish(struct worker *worker, struct io *io, int error)
@@ -61,7 +61,7 @@ void io_finish(struct worker *worker, struct io *io, int error)
 	count_finish(worker, io->map, io, error);
 	io->state = IO_IDLE;
 	if (io->ordered || io->map->removed)
-		finish_apart(worker, io, error);
+		finish_slow_path(worker, io, error);
 	else
 		io->done(worker, io, error);
 }
@@ -139,7 +139,7 @@ void io_on_good(struct worker *worker, struct io *io)
 	io_finish_good(worker, io);
 }
 
-void io_take_back(struct io *io)
+void io_account_error(struct io *io)
 {
 	count_end(io->path->counters, io);
 	counter_add(io->path->counters->errors, 1);

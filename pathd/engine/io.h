@@ -36,13 +36,13 @@ enum io_state {
 	IO_FRESH,   /* in worker->fresh: gets a path at the end of this pass */
 	IO_WAITING, /* in map->waiting: no usable path, or all paths are full */
 	IO_DELAYED, /* in worker->delayed: waiting for its retry */
-	IO_CONTESTED, /* in worker->delayed: got RESERVATION CONFLICT; waiting for the key check */
+	IO_CONFLICT_WAIT, /* in worker->delayed: got RESERVATION CONFLICT; waiting for the key check */
 	IO_HELD, /* only in map->ordered: waiting for a write drain or an earlier overlapping I/O */
 	IO_SENT,    /* submitted to a session */
 };
 
 /** The write drain that an unacknowledged write must wait for before it is resent. */
-struct io_proof {
+struct io_drain {
 	bool pending;
 	uint32_t session_id;
 	uint32_t nexus; /* the nexus that may still execute the original */
@@ -51,7 +51,7 @@ struct io_proof {
 };
 
 /** The operation to perform. The owner sets it before io_start(). */
-struct io_order {
+struct io_spec {
 	enum io_kind kind;
 	bool fua;
 	uint64_t lba;
@@ -62,7 +62,7 @@ struct io_order {
 
 struct io {
 	struct list node;
-	struct io_order order;
+	struct io_spec order;
 	enum io_state state;
 	struct engine_map *map;
 	/** Completion. @error is 0 or a positive errno. May start @io again. */
@@ -83,14 +83,14 @@ struct io {
 	bool ordered;            /* in map->ordered */
 	struct list order_node;
 	/* blocks after this I/O's range that its owner writes next; included in overlap checks */
-	uint64_t later_blocks;
-	struct io_proof proof;
+	uint64_t following_blocks;
+	struct io_drain proof;
 	int given_up;            /* errno to report once the write drain is complete; 0: none */
 	uint8_t parameters[24];  /* UNMAP parameter list */
 };
 
 /** The result of a sent I/O. */
-struct io_answer {
+struct io_response {
 	enum dsm_transport transport;
 	uint8_t status;
 	bool complete; /* all data was transferred */
@@ -115,7 +115,7 @@ void io_run_fresh(struct worker *worker);
 void io_send(struct worker *worker, struct io *io);
 
 /** Queue @io for path selection at the end of this pass. */
-void io_refresh(struct worker *worker, struct io *io);
+void io_requeue(struct worker *worker, struct io *io);
 
 /** Complete @io with @error (0 or a positive errno). */
 void io_finish(struct worker *worker, struct io *io, int error);
@@ -124,7 +124,7 @@ void io_finish(struct worker *worker, struct io *io, int error);
 void io_finish_good(struct worker *worker, struct io *io);
 
 /** Remove @io from its path's in-flight counters and count an error. */
-void io_take_back(struct io *io);
+void io_account_error(struct io *io);
 
 /** Handle status GOOD with all data transferred. */
 void io_on_good(struct worker *worker, struct io *io);
@@ -135,8 +135,8 @@ void io_submit_command(struct worker *worker, struct io *io);
 
 /* retry.c: handling of every result other than GOOD. */
 /** Resend @io and ignore its response, which may have come from a different LUN. */
-void io_on_doubt(struct worker *worker, struct io *io);
-void io_on_answer(struct worker *worker, struct io *io, const struct io_answer *answer);
+void io_on_suspect_lun(struct worker *worker, struct io *io);
+void io_on_response(struct worker *worker, struct io *io, const struct io_response *response);
 /**
  * Handle the loss of @io's connection. @sent: the target may have received the command. Returns
  * true for a write that the target may still execute.
@@ -144,7 +144,7 @@ void io_on_answer(struct worker *worker, struct io *io, const struct io_answer *
 bool io_on_lost(struct worker *worker, struct io *io, bool sent);
 void io_on_delay_timer(void *context, struct timer *timer);
 /** Resend the map's I/O in IO_CONFLICT_WAIT, after the reservation keys have been checked. */
-void io_end_contest(struct worker *worker, struct engine_map *map);
+void io_resume_conflicted(struct worker *worker, struct engine_map *map);
 /** Fail the map's I/O in IO_DELAYED and IO_CONFLICT_WAIT. */
 void io_fail_delayed(struct worker *worker, struct engine_map *map, int error);
 
@@ -159,12 +159,12 @@ bool order_conflicts(const struct engine_map *map, const struct io *io);
 void order_run(struct worker *worker, struct engine_map *map);
 /** @io may not start: it waits in map->ordered, or fails if the no-path timeout has expired. */
 void order_hold(struct worker *worker, struct io *io);
-/** Fails all held I/O. If a failed write is unacknowledged, new writes wait for order_proven(). */
+/** Fails all held I/O. If a failed write is unacknowledged, new writes wait for order_drained(). */
 void order_fail(struct worker *worker, struct engine_map *map, int error);
 /** Frees the records that order_fail() has left in a map that is being removed. */
 void order_clear(struct engine_map *map);
 /** Release the unacknowledged writes of @nexus and earlier nexuses. @lun: NULL for all LUNs. */
-void order_proven(struct worker *worker, struct engine_map *map, uint32_t session_id,
+void order_drained(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		  uint32_t nexus, const uint64_t *lun);
 /** Record whether the write drain's ORDERED read for @lun of this session is outstanding. */
 void order_barrier(struct worker *worker, struct engine_map *map, uint32_t session_id,

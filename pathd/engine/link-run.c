@@ -12,7 +12,7 @@
 #include "engine.h"
 #include "link.h"
 
-#define LOOKS 8           /* samples in the moving average of the response time */
+#define LATENCY_SAMPLES 8           /* samples in the moving average of the response time */
 #define READ_ROUNDS 8     /* per link and pass, for fairness to other sockets */
 #define LARGE_IO_BYTES (64u << 10)
 #define LARGE_IO_STAGING_BYTES (4u << 10) /* a header plus a short response */
@@ -31,7 +31,7 @@ void link_submit(struct worker *worker, struct link *link, struct link_task *tas
 	result = iscsi_session_submit(link->session, command, NULL);
 	assert(result == 0); /* the caller checked for a free slot */
 	(void)result;
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 }
 
 static void on_task_done(struct worker *worker, struct link *link,
@@ -57,7 +57,7 @@ static void on_timeout(struct worker *worker, struct link *link, uint32_t task)
 }
 
 /** Send LOGICAL UNIT RESET if lun-reset allows it. It aborts the commands of all initiators. */
-static bool reset_unit(struct link *link, const struct iscsi_management_result *abort)
+static bool reset_lun(struct link *link, const struct iscsi_management_result *abort)
 {
 	const struct link_task *task = abort->cookie;
 
@@ -82,7 +82,7 @@ static void on_management_done(struct worker *worker, struct link *link,
 		return;
 	}
 	if (management->function == ISCSI_TASK_ABORT_TASK) {
-		if (reset_unit(link, management))
+		if (reset_lun(link, management))
 			return;
 	} else if (management->answered && management->answer == ISCSI_TASK_ANSWER_COMPLETE) {
 		return;
@@ -100,7 +100,7 @@ static void on_management_done(struct worker *worker, struct link *link,
 static void on_async(struct worker *worker, struct link *link,
 		     const struct iscsi_async_message *async)
 {
-	const struct plane_async told = {
+	const struct plane_async notice = {
 		.event = (uint8_t)async->event,
 		.parameter1 = async->parameter1,
 		.parameter2 = async->parameter2,
@@ -109,8 +109,8 @@ static void on_async(struct worker *worker, struct link *link,
 	struct fault fault = { 0 };
 
 	if (async->event == ISCSI_ASYNC_SCSI) /* unsolicited sense data */
-		link_doubt(worker, link);
-	engine_tell_async(worker, link, &told);
+		link_revalidate(worker, link);
+	engine_notify_async(worker, link, &notice);
 	if (async->event != ISCSI_ASYNC_CONNECTION_DROP && async->event != ISCSI_ASYNC_SESSION_DROP)
 		return;
 	fault_set(&fault, -ECONNRESET, "the target announced that it drops the %s",
@@ -213,7 +213,7 @@ static bool read_once(struct worker *worker, struct link *link)
 	size_t direct = 0;
 	size_t count = iscsi_session_direct(link->session, iov, DIRECT_IOVECS, &direct);
 	const size_t staging = staging_bytes(link);
-	const size_t asked = direct + staging;
+	const size_t requested = direct + staging;
 	ssize_t got;
 
 	if (count == 0) {
@@ -235,12 +235,12 @@ static bool read_once(struct worker *worker, struct link *link)
 	if (direct)
 		iscsi_session_received_direct(link->session, direct);
 	parse(worker, link, worker->memory.staging, (size_t)got - direct);
-	return (size_t)got == asked;
+	return (size_t)got == requested;
 }
 
 static void read_all(struct worker *worker, struct link *link)
 {
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 	for (int round = 0; round < READ_ROUNDS && link->state != LINK_DOWN; round++) {
 		if (!read_once(worker, link))
 			break;
@@ -254,7 +254,7 @@ void link_on_ready(struct worker *worker, struct watch *watch, uint32_t events)
 	if (link->state == LINK_DOWN)
 		return;
 	if (events & EPOLLOUT)
-		link_touch(worker, link);
+		link_mark_dirty(worker, link);
 	if (events & (EPOLLIN | EPOLLERR | EPOLLHUP))
 		read_all(worker, link);
 }
@@ -272,7 +272,7 @@ void link_on_guard(void *context, struct timer *timer)
 
 /* ---- sending ---- */
 
-static void await_room(struct worker *worker, struct link *link, bool wait)
+static void watch_writable(struct worker *worker, struct link *link, bool wait)
 {
 	const uint32_t events = EPOLLIN | (wait ? (uint32_t)EPOLLOUT : 0);
 
@@ -301,11 +301,11 @@ static void send_all(struct worker *worker, struct link *link)
 		}
 		iscsi_session_sent(link->session, sent < 0 ? 0 : (size_t)sent);
 		if (sent < (ssize_t)bytes) {
-			await_room(worker, link, true);
+			watch_writable(worker, link, true);
 			return;
 		}
 	}
-	await_room(worker, link, false);
+	watch_writable(worker, link, false);
 }
 
 static void tick(struct worker *worker, struct link *link)
@@ -325,7 +325,7 @@ static void tick(struct worker *worker, struct link *link)
 	} while (event.kind != ISCSI_EVENT_NONE && link->state != LINK_DOWN);
 }
 
-static void end_drain(struct worker *worker, struct link *link)
+static void finish_drain(struct worker *worker, struct link *link)
 {
 	if (link->state != LINK_DRAINING || iscsi_session_outstanding(link->session) > 0)
 		return;
@@ -333,19 +333,19 @@ static void end_drain(struct worker *worker, struct link *link)
 	link->drain_timer.fire(worker, &link->drain_timer);
 }
 
-static void follow_pace(struct link *link, uint64_t now_ns)
+static void update_latency(struct link *link, uint64_t now_ns)
 {
-	struct link_pace *pace = &link->pace;
+	struct link_latency *latency = &link->pace;
 	struct policy_nexus_load *load = &link->load;
 
-	pace->waited_ns += (now_ns - pace->since_ns) * pace->inflight;
-	pace->since_ns = now_ns;
-	pace->inflight = load->inflight;
-	if (pace->answered == 0)
+	latency->waited_ns += (now_ns - latency->since_ns) * latency->inflight;
+	latency->since_ns = now_ns;
+	latency->inflight = load->inflight;
+	if (latency->answered == 0)
 		return;
-	load->answer_ns += pace->waited_ns / pace->answered / LOOKS - load->answer_ns / LOOKS;
-	pace->waited_ns = 0;
-	pace->answered = 0;
+	load->latency_ns += latency->waited_ns / latency->answered / LATENCY_SAMPLES - load->latency_ns / LATENCY_SAMPLES;
+	latency->waited_ns = 0;
+	latency->answered = 0;
 }
 
 static void publish_counters(const struct link *link)
@@ -377,17 +377,17 @@ static void flush(struct worker *worker, struct link *link)
 	if (!list_empty(&link->calls))
 		link_submit_calls(worker, link);
 	tick(worker, link);
-	if (link->shut_ms != 0 && link->state != LINK_DOWN)
-		link_check_room(worker, link);
+	if (link->window_closed_ms != 0 && link->state != LINK_DOWN)
+		link_check_window(worker, link);
 	if (link->state == LINK_DOWN)
 		return;
-	end_drain(worker, link);
+	finish_drain(worker, link);
 	send_all(worker, link);
 	if (link->state == LINK_DOWN)
 		return;
 	arm_timer(worker, link);
 	link_coalesce(worker, link);
-	follow_pace(link, worker->clock.now_ns);
+	update_latency(link, worker->clock.now_ns);
 	publish_counters(link);
 }
 

@@ -25,7 +25,7 @@ static void set_option(int fd, int level, int option, int value)
 }
 
 /* Choose whether close() sends the remaining data in the background, or drops it and sends RST. */
-static void set_end(int fd, bool drop)
+static void set_linger(int fd, bool drop)
 {
 	const struct linger linger = { .l_onoff = drop, .l_linger = 0 };
 
@@ -41,7 +41,7 @@ static void prepare_socket(int fd, const struct plane_session_timers *timers)
 	 * Drop unsent data also if the process is killed: it could arrive after the next daemon's
 	 * writes.
 	 */
-	set_end(fd, true);
+	set_linger(fd, true);
 }
 
 static struct iscsi_session_timers session_timers(const struct plane_session_timers *timers)
@@ -130,9 +130,9 @@ static void on_timer(void *context, struct timer *timer)
 {
 	struct link *link = container_of(timer, struct link, timer);
 
-	if (link->unrest.due)
-		link_hear_luns(context, link);
-	link_touch(context, link);
+	if (link->change_limit.due)
+		link_on_luns_changed(context, link);
+	link_mark_dirty(context, link);
 }
 
 /*
@@ -154,7 +154,7 @@ static void on_drain_timer(void *context, struct timer *timer)
 	}
 	link->state = LINK_LOGGING_OUT;
 	iscsi_session_logout(link->session, ISCSI_LOGOUT_CLOSE_SESSION);
-	link_touch(context, link);
+	link_mark_dirty(context, link);
 }
 
 void link_start(struct worker *worker, struct link *link)
@@ -168,7 +168,7 @@ void link_start(struct worker *worker, struct link *link)
 	worker->links[link->session_id] = link;
 	list_append(&worker->open_links, &link->node);
 	counter_set(link->counters->nexus, link->nexus);
-	counter_set(link->counters->lost_units, 0);
+	counter_set(link->counters->unacked_lun_count, 0);
 	counter_set(link->counters->time2wait_s, 0);
 	link->timers_reserved = result == 0;
 	if (result == 0)
@@ -179,18 +179,18 @@ void link_start(struct worker *worker, struct link *link)
 		return;
 	}
 	maps_on_session(worker, link->session_id);
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 }
 
 void link_retime(struct worker *worker, struct link *link,
 		 const struct plane_session_timers *timers)
 {
-	const struct iscsi_session_timers below = session_timers(timers);
+	const struct iscsi_session_timers iscsi_timers = session_timers(timers);
 
 	link->timers = *timers;
-	iscsi_session_retime(link->session, &below);
+	iscsi_session_set_timers(link->session, &iscsi_timers);
 	set_option(link->watch.fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)timers->path_timeout_ms);
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 }
 
 void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
@@ -201,7 +201,7 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
 	maps_on_session(worker, link->session_id);
 	timer_arm(&worker->timers, &link->drain_timer,
 		  worker->clock.now_ns + drain_ms * NS_PER_MS);
-	link_touch(worker, link);
+	link_mark_dirty(worker, link);
 }
 
 /* ---- closed command window ---- */
@@ -210,27 +210,27 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
  * Only sending a command can close the window. So if it is closed at two checks with no command
  * outstanding, it was closed all the time in between.
  */
-static bool is_shut(const struct link *link)
+static bool is_window_closed(const struct link *link)
 {
 	return link->state == LINK_OPEN && iscsi_session_outstanding(link->session) == 0 &&
 	       iscsi_session_room(link->session) == 0;
 }
 
-void link_await_room(struct worker *worker, struct link *link)
+void link_watch_window(struct worker *worker, struct link *link)
 {
-	if (link->shut_ms != 0 || !is_shut(link))
+	if (link->window_closed_ms != 0 || !is_window_closed(link))
 		return;
-	link->shut_ms = worker->clock.now_ms;
-	link_touch(worker, link);
+	link->window_closed_ms = worker->clock.now_ms;
+	link_mark_dirty(worker, link);
 }
 
-void link_check_room(struct worker *worker, struct link *link)
+void link_check_window(struct worker *worker, struct link *link)
 {
-	const uint64_t until_ms = link->shut_ms + link->timers.command_timeout_ms;
+	const uint64_t until_ms = link->window_closed_ms + link->timers.command_timeout_ms;
 	struct fault fault = { 0 };
 
-	if (!is_shut(link)) {
-		link->shut_ms = 0;
+	if (!is_window_closed(link)) {
+		link->window_closed_ms = 0;
 	} else if (worker->clock.now_ms < until_ms) {
 		timer_arm_sooner(&worker->timers, &link->timer, until_ms * NS_PER_MS);
 	} else {
@@ -248,7 +248,7 @@ void link_check_room(struct worker *worker, struct link *link)
  */
 static void close_hard(struct link *link)
 {
-	set_end(link->watch.fd, link->end.reason != PLANE_DOWN_LOGOUT ||
+	set_linger(link->watch.fd, link->end.reason != PLANE_DOWN_LOGOUT ||
 					iscsi_session_outstanding(link->session) > 0);
 	close(link->watch.fd);
 	link->watch.fd = -1;
@@ -259,10 +259,10 @@ static void run_in_loop(void *context, struct message *message)
 	struct link *link = container_of(message, struct link, message);
 	struct plane *plane = context;
 	const uint32_t session_id = link->session_id, nexus = link->nexus;
-	const struct link_end end = link->end;
+	const struct link_down_info info = link->end;
 
 	link_free(link);
-	engine_session_ended(plane, session_id, nexus, &end);
+	engine_session_down(plane, session_id, nexus, &info);
 }
 
 static void discard(struct message *message)
@@ -270,18 +270,18 @@ static void discard(struct message *message)
 	link_free(container_of(message, struct link, message));
 }
 
-static void give_back(struct worker *worker, struct grave *grave)
+static void return_to_loop(struct worker *worker, struct deferred_free *deferred_free)
 {
-	struct link *link = container_of(grave, struct link, grave);
+	struct link *link = container_of(deferred_free, struct link, deferred_free);
 
 	link->message.run = run_in_loop;
 	link->message.discard = discard;
 	worker_post(worker, &link->message);
 }
 
-void link_note_lost(struct link *link, uint64_t lun)
+void link_note_unacked(struct link *link, uint64_t lun)
 {
-	struct link_lost *lost = &link->end.lost;
+	struct link_unacked_luns *lost = &link->end.lost;
 	const size_t known = MIN_OF(lost->count, ARRAY_SIZE(lost->luns));
 
 	for (size_t i = 0; i < known; i++)
@@ -292,7 +292,7 @@ void link_note_lost(struct link *link, uint64_t lun)
 	lost->count++;
 }
 
-static void take_back_tasks(struct worker *worker, struct link *link)
+static void recover_tasks(struct worker *worker, struct link *link)
 {
 	struct iscsi_lost lost;
 
@@ -330,11 +330,11 @@ void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	close_hard(link);
 	leave_worker(worker, link);
 	maps_on_session(worker, link->session_id);
-	take_back_tasks(worker, link);
-	counter_set(link->counters->lost_units, (uint32_t)link->end.lost.count);
-	link_end_calls(worker, link);
-	link->grave.free = give_back;
-	worker_bury(worker, &link->grave);
+	recover_tasks(worker, link);
+	counter_set(link->counters->unacked_lun_count, (uint32_t)link->end.lost.count);
+	link_fail_calls(worker, link);
+	link->deferred_free.free = return_to_loop;
+	worker_defer_free(worker, &link->deferred_free);
 }
 
 void links_stop(struct worker *worker)

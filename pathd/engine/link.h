@@ -49,38 +49,38 @@ struct link_coalescing {
 };
 
 /** The distinct LUNs with unacknowledged writes. LUNs that do not fit are only counted. */
-struct link_lost {
+struct link_unacked_luns {
 	size_t count;
-	uint64_t luns[PLANE_LOST_MAX];
+	uint64_t luns[PLANE_UNACKED_LUNS_MAX];
 };
 
 /**
  * Estimates the response time from the number of commands in flight in each pass, so that no
  * per-command timestamp is needed.
  */
-struct link_pace {
+struct link_latency {
 	uint64_t since_ns;  /* time of the last sample, which recorded ->inflight */
 	uint32_t inflight;
 	uint32_t answered;  /* responses since the average was last updated */
 	uint64_t waited_ns; /* total waiting time of all commands since then */
 };
 
-struct link_end {
+struct link_down_info {
 	enum plane_down reason;
 	struct fault fault;
-	struct link_lost lost;
+	struct link_unacked_luns lost;
 };
 
 /** Bounds the notifications to the main loop, because a target can send any number of events. */
-struct link_news {
+struct link_notices {
 	struct news doubt;
 	uint64_t doubts;       /* latest revalidation number that this link triggered */
-	uint32_t asyncs_told;  /* written by the I/O thread */
-	uint32_t asyncs_heard; /* written by the main loop */
+	uint32_t asyncs_posted;  /* written by the I/O thread */
+	uint32_t asyncs_handled; /* written by the main loop */
 };
 
 /** Rate limit for pausing a target's I/O because a LUN reported a change of the LUN inventory. */
-struct link_unrest {
+struct link_change_limit {
 	uint64_t since_ms;
 	uint32_t holds;
 	bool due; /* a report exceeded the limit and is still to be handled */
@@ -88,7 +88,7 @@ struct link_unrest {
 
 struct link {
 	struct watch watch;
-	struct grave grave;
+	struct deferred_free deferred_free;
 	struct list node; /* in worker->open_links */
 	struct message message; /* passes the link to the I/O thread, and later back */
 	uint32_t session_id;
@@ -96,8 +96,8 @@ struct link {
 	uint32_t slots;
 	uint32_t target; /* links with the same number are revalidated together; 0: none */
 	uint64_t doubts; /* latest LUN revalidation number; see plane.h */
-	struct link_unrest unrest;
-	struct link_news news;
+	struct link_change_limit change_limit;
+	struct link_notices news;
 	bool in_use;     /* a map has selected this link since that revalidation began */
 	enum link_state state;
 	bool timers_reserved;
@@ -105,17 +105,17 @@ struct link {
 	struct iscsi_session *session;
 	struct plane_session_timers timers;
 	struct policy_nexus_load load;
-	struct link_pace pace;
+	struct link_latency pace;
 	struct list dirty_node; /* in worker->dirty_links: to be ticked and flushed */
 	struct list calls;      /* single commands waiting for a slot */
 	struct list resets;     /* outstanding LUN resets */
 	struct timer timer;     /* fires no later than the session's next deadline */
 	struct timer drain_timer;
 	/* since when commands have waited for a closed command window; 0: none wait */
-	uint64_t shut_ms;
+	uint64_t window_closed_ms;
 	struct link_coalescing coalescing;
 	struct session_counters *counters; /* owned by the main loop; outlive the link */
-	struct link_end end;               /* valid in LINK_DOWN */
+	struct link_down_info end;               /* valid in LINK_DOWN */
 };
 
 /* link.c */
@@ -132,15 +132,15 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms);
 void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	       const struct fault *fault);
 /** Record that @lun has an unacknowledged write, which the target may still execute. */
-void link_note_lost(struct link *link, uint64_t lun);
+void link_note_unacked(struct link *link, uint64_t lun);
 /**
  * Start the closed-window timeout if a command is waiting for a slot and none is outstanding.
  * Outstanding commands have their own timeouts. But a target that has responded to all commands and
  * keeps its command window closed would block the waiting ones indefinitely.
  */
-void link_await_room(struct worker *worker, struct link *link);
+void link_watch_window(struct worker *worker, struct link *link);
 /** Drop the connection if the closed-window timeout has expired. Needs ->window_closed_ms set. */
-void link_check_room(struct worker *worker, struct link *link);
+void link_check_window(struct worker *worker, struct link *link);
 /** Close all links, after the I/O thread has exited. */
 void links_stop(struct worker *worker);
 
@@ -150,7 +150,7 @@ void link_on_ready(struct worker *worker, struct watch *watch, uint32_t events);
 void link_on_guard(void *context, struct timer *timer);
 void links_flush(struct worker *worker);
 /** Schedule the link's timer processing and output for the end of this pass. */
-static inline void link_touch(struct worker *worker, struct link *link)
+static inline void link_mark_dirty(struct worker *worker, struct link *link)
 {
 	if (list_empty(&link->dirty_node))
 		list_append(&worker->dirty_links, &link->dirty_node);
@@ -161,7 +161,7 @@ void link_submit(struct worker *worker, struct link *link, struct link_task *tas
 		 struct iscsi_command *command);
 
 /** Return whether a reset that pathd requested aborted the command. That is no path failure. */
-static inline bool link_reset_ended(const struct link *link, const struct iscsi_task_result *result)
+static inline bool link_aborted_by_reset(const struct link *link, const struct iscsi_task_result *result)
 {
 	if (result->outcome != ISCSI_OUTCOME_ABORTED)
 		return false;
@@ -169,18 +169,18 @@ static inline bool link_reset_ended(const struct link *link, const struct iscsi_
 	       (result->function == ISCSI_TASK_LUN_RESET && !list_empty(&link->resets));
 }
 
-static inline bool link_admits(const struct link *link, uint32_t nexus)
+static inline bool link_accepts_io(const struct link *link, uint32_t nexus)
 {
 	return link && link->state == LINK_OPEN && link->nexus == nexus;
 }
 
 /** Return whether the path's WWID has been verified since the last LUN revalidation began. */
-static inline bool link_trusts(const struct link *link, const struct plane_path *path)
+static inline bool link_path_is_verified(const struct link *link, const struct plane_path *path)
 {
 	return path->doubts >= link->doubts;
 }
 
-static inline bool link_has_room(const struct link *link)
+static inline bool link_has_free_slot(const struct link *link)
 {
 	return link->load.inflight < link->slots && iscsi_session_room(link->session) > 0;
 }
@@ -197,13 +197,13 @@ static inline struct link *link_of_load(const struct policy_nexus_load *load)
 
 /* doubt.c */
 /** Start LUN revalidation: pause I/O to the whole target, whose LUN mapping may have changed. */
-void link_doubt(struct worker *worker, struct link *heard);
+void link_revalidate(struct worker *worker, struct link *origin);
 /** Start LUN revalidation if the events in @rule require it. */
-void link_hear(struct worker *worker, struct link *heard, const struct dsm_rule *rule);
+void link_on_lun_events(struct worker *worker, struct link *origin, const struct dsm_rule *rule);
 /** Start LUN revalidation for a changed LUN inventory, now or when the rate limit allows. */
-void link_hear_luns(struct worker *worker, struct link *heard);
+void link_on_luns_changed(struct worker *worker, struct link *origin);
 /** Return whether the rate limit allows another revalidation now. If not, sets ->due. */
-bool unrest_allows(struct link_unrest *unrest, uint64_t now_ms);
+bool change_limit_allows(struct link_change_limit *change_limit, uint64_t now_ms);
 
 /* coalesce.c */
 
@@ -215,6 +215,6 @@ void link_stop_coalescing(struct link *link);
 /* command.c */
 void link_submit_calls(struct worker *worker, struct link *link);
 /** Fail the queued single commands and resets after the connection has closed. */
-void link_end_calls(struct worker *worker, struct link *link);
+void link_fail_calls(struct worker *worker, struct link *link);
 void link_on_reset(struct worker *worker, struct link *link,
 		   const struct iscsi_management_result *management);

@@ -66,21 +66,21 @@ void mailbox_post(struct mailbox *mailbox, struct message *message)
 		return;
 }
 
-static void discard_news(struct message *message)
+static void discard_coalesced(struct message *message)
 {
 }
 
-void mailbox_post_news(struct mailbox *mailbox, struct news *news,
+void mailbox_post_coalesced(struct mailbox *mailbox, struct news *news,
 		       void (*run)(void *context, struct message *message))
 {
 	if (__atomic_exchange_n(&news->posted, true, __ATOMIC_ACQ_REL))
 		return;
 	news->message.run = run;
-	news->message.discard = discard_news;
+	news->message.discard = discard_coalesced;
 	mailbox_post(mailbox, &news->message);
 }
 
-void news_read(struct news *news)
+void mailbox_ack_coalesced(struct news *news)
 {
 	(void)__atomic_exchange_n(&news->posted, false, __ATOMIC_ACQ_REL);
 }

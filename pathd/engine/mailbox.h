@@ -41,11 +41,11 @@ void mailbox_close(struct mailbox *mailbox);
 void mailbox_post(struct mailbox *mailbox, struct message *message);
 
 /** Post @news unless it is already queued. Write the state that it reports first. */
-void mailbox_post_news(struct mailbox *mailbox, struct news *news,
+void mailbox_post_coalesced(struct mailbox *mailbox, struct news *news,
 		       void (*run)(void *context, struct message *message));
 
 /** Allow @news to be posted again. Call it in run(), before reading the reported state. */
-void news_read(struct news *news);
+void mailbox_ack_coalesced(struct news *news);
 
 /** Run all queued messages in the receiving thread. */
 void mailbox_drain(struct mailbox *mailbox, void *context);

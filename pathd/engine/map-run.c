@@ -15,7 +15,7 @@ void map_add(struct worker *worker, struct engine_map *map)
 		return; /* the map is not served; the next table retries */
 	list_append(&worker->maps, &map->node);
 	map_rebuild(worker, map);
-	service_describe(map);
+	service_update_export(map);
 	service_start(worker, map);
 }
 
@@ -40,16 +40,16 @@ static void discard(struct message *message)
 	engine_map_free(container_of(message, struct engine_map, message));
 }
 
-static void give_back(struct worker *worker, struct grave *grave)
+static void return_to_loop(struct worker *worker, struct deferred_free *deferred_free)
 {
-	struct engine_map *map = container_of(grave, struct engine_map, grave);
+	struct engine_map *map = container_of(deferred_free, struct engine_map, deferred_free);
 
 	map->message.run = run_in_loop;
 	map->message.discard = discard;
 	worker_post(worker, &map->message);
 }
 
-void map_settle(struct worker *worker, struct engine_map *map)
+void map_reap(struct worker *worker, struct engine_map *map)
 {
 	if (!map->removed || list_empty(&map->node) || map->counters.inflight > 0 ||
 	    !list_empty(&map->service.clients))
@@ -60,8 +60,8 @@ void map_settle(struct worker *worker, struct engine_map *map)
 	timers_release(&worker->timers, &map->service.accept_timer);
 	free_paths(map);
 	order_clear(map);
-	map->grave.free = give_back;
-	worker_bury(worker, &map->grave);
+	map->deferred_free.free = return_to_loop;
+	worker_defer_free(worker, &map->deferred_free);
 }
 
 void map_refresh(struct worker *worker, struct engine_map *map)
@@ -71,29 +71,29 @@ void map_refresh(struct worker *worker, struct engine_map *map)
 		return;
 	}
 	map_rebuild(worker, map);
-	service_describe(map);
+	service_update_export(map);
 }
 
-void map_refuse(struct worker *worker, struct engine_map *map, int error)
+void map_fail_all_io(struct worker *worker, struct engine_map *map, int error)
 {
 	map->refusal = error;
-	clients_feed_soon(worker);
+	clients_schedule_resume(worker);
 	map_fail_waiting(worker, map, error);
 	io_fail_delayed(worker, map, error);
 	order_fail(worker, map, error);
 }
 
-void map_end(struct worker *worker, struct engine_map *map)
+void map_shut_down(struct worker *worker, struct engine_map *map)
 {
 	map->removed = true;
 	if (list_empty(&map->node)) { /* map_add() never succeeded */
-		map->grave.free = give_back;
-		worker_bury(worker, &map->grave);
+		map->deferred_free.free = return_to_loop;
+		worker_defer_free(worker, &map->deferred_free);
 		return;
 	}
-	map_refuse(worker, map, ESHUTDOWN);
+	map_fail_all_io(worker, map, ESHUTDOWN);
 	service_stop(worker, map);
-	map_settle(worker, map);
+	map_reap(worker, map);
 }
 
 static void close_clients(struct worker *worker, struct engine_map *map)
@@ -102,7 +102,7 @@ static void close_clients(struct worker *worker, struct engine_map *map)
 
 	list_for_each_safe(client, after, &map->service.clients, node) {
 		client_close(worker, client);
-		client_settle(worker, client);
+		client_reap(worker, client);
 	}
 }
 
@@ -111,7 +111,7 @@ void maps_stop(struct worker *worker)
 	struct engine_map *map, *after;
 
 	list_for_each_safe(map, after, &worker->maps, node)
-		map_end(worker, map);
+		map_shut_down(worker, map);
 	links_stop(worker);
 	io_run_fresh(worker);
 	list_for_each_safe(map, after, &worker->maps, node)

@@ -18,7 +18,7 @@
 #define SOCKET_BACKLOG 64
 
 /** Message for the I/O thread: add a map, reread its table or remove it. */
-struct map_order {
+struct map_message {
 	struct message message;
 	struct engine_map *map;
 };
@@ -51,7 +51,7 @@ static void free_tablep(struct engine_table **table)
 static struct engine_table *new_table(struct plane *plane, const struct plane_map_config *config,
 				      struct engine_map *map)
 {
-	cleanup(free_tablep) struct engine_table *table = engine_new_order(
+	cleanup(free_tablep) struct engine_table *table = engine_alloc_message(
 		plane, sizeof(*table) + config->path_count * sizeof(table->paths[0]));
 
 	table->unit = config->unit;
@@ -72,7 +72,7 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 		if (!config->paths[i].usable)
 			continue;
 		path->path = config->paths[i];
-		path->counters = path_counters_know(map, path->path.path_id);
+		path->counters = path_counters_ensure(map, path->path.path_id);
 		if (!path->counters)
 			return NULL;
 		table->path_count++;
@@ -80,7 +80,7 @@ static struct engine_table *new_table(struct plane *plane, const struct plane_ma
 	return take(table);
 }
 
-static int check_unit(const struct plane_map_config *config, struct fault *fault)
+static int check_lun(const struct plane_map_config *config, struct fault *fault)
 {
 	const uint32_t block_size = config->unit.block_size;
 
@@ -112,12 +112,12 @@ static int check_config(const struct plane_map_config *config, struct fault *fau
 	if (config->rr_min_io == 0 || config->rr_min_io > 1000)
 		return fault_set(fault, -EINVAL, "map %s: rr_min_io %u: must be 1 to 1000",
 				 config->name, config->rr_min_io);
-	return check_unit(config, fault);
+	return check_lun(config, fault);
 }
 
 /* ---- the socket ---- */
 
-static int give_socket(const char *path, uint32_t gid, struct fault *fault)
+static int set_socket_gid(const char *path, uint32_t gid, struct fault *fault)
 {
 	if (chown(path, (uid_t)-1, gid) < 0)
 		return fault_set(fault, -errno, "cannot change the group of %s: %s", path,
@@ -133,7 +133,7 @@ int engine_set_socket_group(struct plane *plane, uint32_t gid, struct fault *fau
 	plane->has_socket_group = true;
 	plane->socket_group = gid;
 	list_for_each(map, &plane->maps, loop_node) {
-		const int code = give_socket(map->socket_path, gid, result == 0 ? fault : NULL);
+		const int code = set_socket_gid(map->socket_path, gid, result == 0 ? fault : NULL);
 
 		result = result == 0 ? code : result;
 	}
@@ -158,7 +158,7 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
 	    chmod(path, plane->nbd.socket_mode) < 0 || listen(fd, SOCKET_BACKLOG) < 0)
 		return fault_set(fault, -errno, "cannot listen on %s: %s", path, strerror(errno));
-	result = plane->has_socket_group ? give_socket(path, plane->socket_group, fault) : 0;
+	result = plane->has_socket_group ? set_socket_gid(path, plane->socket_group, fault) : 0;
 	if (result < 0)
 		return result;
 	result = fd;
@@ -175,7 +175,7 @@ static void free_map(struct engine_map *map)
 	if (map->service.listener.fd >= 0)
 		close(map->service.listener.fd);
 	free_table(map->table);
-	path_counters_forget_all(map);
+	path_counters_drop_all(map);
 	free(map->socket_path);
 	free(map);
 }
@@ -220,7 +220,7 @@ static struct engine_map *new_map(const struct plane *plane, const struct plane_
 	list_init(&map->service.clients);
 	list_init(&map->service.full_node);
 	map->names = names_of(config);
-	service_name(&map->service, &map->names);
+	service_set_names(&map->service, &map->names);
 	return map;
 }
 
@@ -237,51 +237,51 @@ static struct engine_map *find_map(struct plane *plane, uint32_t map_id)
 	return NULL;
 }
 
-static void forget_map(struct plane *plane, struct engine_map *map)
+static void unlink_map(struct plane *plane, struct engine_map *map)
 {
 	list_remove(&map->loop_node);
 	hash_remove(&plane->maps_by_id, &map->by_id);
 	unlink(map->socket_path);
 }
 
-static void discard_order(struct message *message)
+static void discard_message(struct message *message)
 {
-	free(container_of(message, struct map_order, message));
+	free(container_of(message, struct map_message, message));
 }
 
 static void run_add(void *context, struct message *message)
 {
-	struct map_order *order = container_of(message, struct map_order, message);
+	struct map_message *request = container_of(message, struct map_message, message);
 
-	map_add(context, order->map);
-	free(order);
+	map_add(context, request->map);
+	free(request);
 }
 
 static void run_rebuild(void *context, struct message *message)
 {
-	struct map_order *order = container_of(message, struct map_order, message);
+	struct map_message *request = container_of(message, struct map_message, message);
 
-	map_refresh(context, order->map);
-	free(order);
+	map_refresh(context, request->map);
+	free(request);
 }
 
 static void run_remove(void *context, struct message *message)
 {
-	struct map_order *order = container_of(message, struct map_order, message);
+	struct map_message *request = container_of(message, struct map_message, message);
 
-	map_end(context, order->map);
-	free(order);
+	map_shut_down(context, request->map);
+	free(request);
 }
 
 /* Must not fail: a removed or blocked map must not keep serving I/O because memory is short. */
-static void post_order(struct plane *plane, struct engine_map *map,
+static void post_message(struct plane *plane, struct engine_map *map,
 		       void (*run)(void *context, struct message *message))
 {
-	struct map_order *order = engine_new_order(plane, sizeof(*order));
+	struct map_message *request = engine_alloc_message(plane, sizeof(*request));
 
-	order->message = (struct message){ .run = run, .discard = discard_order };
-	order->map = map;
-	mailbox_post(&plane->worker.mailbox, &order->message);
+	request->message = (struct message){ .run = run, .discard = discard_message };
+	request->map = map;
+	mailbox_post(&plane->worker.mailbox, &request->message);
 }
 
 static int create(struct plane *plane, const struct plane_map_config *config, struct fault *fault)
@@ -299,37 +299,37 @@ static int create(struct plane *plane, const struct plane_map_config *config, st
 		return fault->code;
 	list_append(&plane->maps, &map->loop_node);
 	hash_put(&plane->maps_by_id, &map->by_id, hash_number(map->map_id));
-	post_order(plane, take(map), run_add); /* now owned by the I/O thread, and in plane->maps */
+	post_message(plane, take(map), run_add); /* now owned by the I/O thread, and in plane->maps */
 	return 0;
 }
 
 /* ---- renaming ---- */
 
 /** Passes a map's new names from the main loop to the I/O thread. */
-struct naming {
+struct renaming {
 	struct message message;
 	struct engine_map *map;
 	struct map_names names;
 	int listener_fd; /* socket for the new name; -1: the primary name is unchanged */
 };
 
-static void discard_naming(struct message *message)
+static void discard_renaming(struct message *message)
 {
-	struct naming *naming = container_of(message, struct naming, message);
+	struct renaming *renaming = container_of(message, struct renaming, message);
 
-	closep(&naming->listener_fd);
-	free(naming);
+	closep(&renaming->listener_fd);
+	free(renaming);
 }
 
-static void run_naming(void *context, struct message *message)
+static void run_renaming(void *context, struct message *message)
 {
-	struct naming *naming = container_of(message, struct naming, message);
-	struct engine_map *map = naming->map;
+	struct renaming *renaming = container_of(message, struct renaming, message);
+	struct engine_map *map = renaming->map;
 
-	service_name(&map->service, &naming->names);
-	if (naming->listener_fd >= 0 && !map->removed)
-		service_move(context, map, take_fd(&naming->listener_fd));
-	discard_naming(message);
+	service_set_names(&map->service, &renaming->names);
+	if (renaming->listener_fd >= 0 && !map->removed)
+		service_move(context, map, take_fd(&renaming->listener_fd));
+	discard_renaming(message);
 }
 
 /* Create the new socket before removing the old one. Connected clients are not affected. */
@@ -357,25 +357,25 @@ static int rename_map(struct plane *plane, struct engine_map *map,
 		      const struct plane_map_config *config, struct fault *fault)
 {
 	const struct map_names names = names_of(config);
-	struct naming *naming;
+	struct renaming *renaming;
 
 	if (memcmp(&names, &map->names, sizeof(names)) == 0)
 		return 0;
-	naming = calloc(1, sizeof(*naming));
-	if (!naming)
+	renaming = calloc(1, sizeof(*renaming));
+	if (!renaming)
 		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
-	naming->message.run = run_naming;
-	naming->message.discard = discard_naming;
-	naming->map = map;
-	naming->names = names;
-	naming->listener_fd = -1;
+	renaming->message.run = run_renaming;
+	renaming->message.discard = discard_renaming;
+	renaming->map = map;
+	renaming->names = names;
+	renaming->listener_fd = -1;
 	if (strcmp(names.text[0], map->names.text[0]) != 0 &&
-	    move_socket(plane, map, config->name, &naming->listener_fd, fault) < 0) {
-		free(naming);
+	    move_socket(plane, map, config->name, &renaming->listener_fd, fault) < 0) {
+		free(renaming);
 		return fault ? fault->code : -EIO;
 	}
 	map->names = names;
-	mailbox_post(&plane->worker.mailbox, &naming->message);
+	mailbox_post(&plane->worker.mailbox, &renaming->message);
 	return 0;
 }
 
@@ -394,9 +394,9 @@ static int replace(struct plane *plane, struct engine_map *map,
 	map_table_handover(table);
 	before = rcu_xchg_pointer(&map->table, table);
 	map_table_handover(before);
-	path_counters_forget(map);
+	path_counters_prune(map);
 	urcu_memb_call_rcu(&before->rcu, free_table_later);
-	post_order(plane, map, run_rebuild);
+	post_message(plane, map, run_rebuild);
 	return rename_map(plane, map, config, fault);
 }
 
@@ -421,8 +421,8 @@ void engine_map_remove(struct plane *plane, uint32_t map_id, bool force)
 
 	if (!map)
 		return;
-	forget_map(plane, map);
-	post_order(plane, map, run_remove);
+	unlink_map(plane, map);
+	post_message(plane, map, run_remove);
 }
 
 void engine_map_free(struct engine_map *map)
@@ -430,10 +430,10 @@ void engine_map_free(struct engine_map *map)
 	free_map(map);
 }
 
-void engine_maps_forget(struct plane *plane)
+void engine_maps_unlink(struct plane *plane)
 {
 	while (!list_empty(&plane->maps))
-		forget_map(plane, list_first(&plane->maps, struct engine_map, loop_node));
+		unlink_map(plane, list_first(&plane->maps, struct engine_map, loop_node));
 	hash_clear(&plane->maps_by_id);
 }
 

@@ -66,7 +66,7 @@ struct map_reservation {
 /** The table that the main loop publishes. Immutable; freed through call_rcu(). */
 struct engine_table {
 	struct rcu_head rcu;
-	struct plane_unit unit;
+	struct plane_lun unit;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -83,16 +83,16 @@ struct engine_path {
 	struct path_counters *counters; /* holds a reference */
 	bool listed;       /* in the newest table */
 	bool failed;       /* failed by an I/O error, until a table enables it again */
-	bool contested;    /* got RESERVATION CONFLICT; cleared with ->failed */
+	bool had_conflict;    /* got RESERVATION CONFLICT; cleared with ->failed */
 	uint32_t holders;  /* number of I/Os whose ->path points here */
 	uint64_t next_lba; /* saved while the path is not a candidate */
 	const struct dsm_rule *told; /* the last I/O result reported, at ->reported_ms */
-	uint64_t told_ms;
+	uint64_t reported_ms;
 	struct list node;  /* in map->paths */
 };
 
 /** A run of consecutive I/Os on one path, for the policies that spread the load. */
-struct map_turn {
+struct map_path_run {
 	size_t index;
 	uint32_t ios_left;   /* rest of rr_min_io; round robin only */
 	uint32_t bytes_left; /* budget for small I/Os in the same pass */
@@ -106,7 +106,7 @@ struct map_choice {
 	struct policy_candidate candidates[POLICY_PATHS_MAX];
 	struct engine_path *paths[POLICY_PATHS_MAX];
 	uint32_t rr_min_io;
-	struct map_turn turn;
+	struct map_path_run turn;
 	_Alignas(uint64_t) uint8_t memory[POLICY_MEMORY_MAX];
 };
 
@@ -147,18 +147,18 @@ struct engine_map {
 	struct list loop_node;
 	struct hash_node by_id;
 	struct map_counters counters; /* written by the I/O thread */
-	struct news clients_news;
-	bool told_full; /* the manager has been notified that clients are rejected */
+	struct news clients_notice;
+	bool full_reported; /* the manager has been notified that clients are rejected */
 
 	/* Owned by the I/O thread. */
 	struct list node;
-	struct grave grave;
+	struct deferred_free deferred_free;
 	struct message message;     /* returns the map to the main loop */
 	bool removed;
 	int refusal; /* errno for all I/O if removed or blocked; 0: I/O is accepted */
 	bool deferred_error;        /* the next flush must report an earlier error */
 	bool write_same_refused;    /* the LUN advertises WRITE SAME but rejects it */
-	struct plane_unit unit;
+	struct plane_lun unit;
 	struct list paths;
 	struct map_choice choice;
 	struct engine_no_path no_path;
@@ -176,13 +176,13 @@ struct engine_map {
 /* path-counters.c and map.c: the main loop's side */
 struct path_counters *path_counters_find(const struct engine_map *map, uint32_t path_id);
 /** Find or create the path's counters and take a reference. NULL: out of memory. */
-struct path_counters *path_counters_know(struct engine_map *map, uint32_t path_id);
+struct path_counters *path_counters_ensure(struct engine_map *map, uint32_t path_id);
 /**
  * Drop the counters of unlisted paths once there are too many. The engine cannot distinguish a
  * removed path from one that is only down.
  */
-void path_counters_forget(struct engine_map *map);
-void path_counters_forget_all(struct engine_map *map);
+void path_counters_prune(struct engine_map *map);
+void path_counters_drop_all(struct engine_map *map);
 struct path_counters *path_counters_get(struct path_counters *counters);
 void path_counters_put(struct path_counters *counters);
 void engine_map_free(struct engine_map *map);
@@ -192,13 +192,13 @@ void map_add(struct worker *worker, struct engine_map *map);
 /** Apply a newly published table. */
 void map_refresh(struct worker *worker, struct engine_map *map);
 /** Begin removing the map: fail waiting I/O, wait for sent I/O, then let the main loop free it. */
-void map_end(struct worker *worker, struct engine_map *map);
+void map_shut_down(struct worker *worker, struct engine_map *map);
 /** Fail all queued, delayed, held and future I/O with @error. */
-void map_refuse(struct worker *worker, struct engine_map *map, int error);
+void map_fail_all_io(struct worker *worker, struct engine_map *map, int error);
 /**
  * If the map is removed and has no I/O and no clients left, pass it to the main loop to be freed.
  */
-void map_settle(struct worker *worker, struct engine_map *map);
+void map_reap(struct worker *worker, struct engine_map *map);
 /** After the I/O thread has exited, shut down all I/O, links, clients and maps. */
 void maps_stop(struct worker *worker);
 
@@ -213,7 +213,7 @@ void map_rebuild(struct worker *worker, struct engine_map *map);
 void maps_on_session(struct worker *worker, uint32_t session_id);
 
 /** Remove the paths that are waiting for LUN revalidation from the candidates of all maps. */
-void maps_on_doubt(struct worker *worker);
+void maps_on_revalidate(struct worker *worker);
 
 /** Stop using @path after an I/O error. */
 void map_fail_path(struct worker *worker, struct engine_map *map, struct engine_path *path);
@@ -222,7 +222,7 @@ void map_fail_path(struct worker *worker, struct engine_map *map, struct engine_
 bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns);
 
 /** Call link_watch_window() for each candidate, because all are full and I/O is waiting. */
-void map_await_room(struct worker *worker, const struct engine_map *map);
+void map_watch_windows(struct worker *worker, const struct engine_map *map);
 
 void path_hold(struct io *io, struct engine_path *path);
 void path_drop(struct io *io);
@@ -230,8 +230,8 @@ void path_drop(struct io *io);
 /* queue.c: I/O that waits for a path. */
 /** Schedule the map's waiting I/O to start as soon as a slot is free. */
 void map_wake(struct worker *worker, struct engine_map *map);
-void map_starve(struct worker *worker, struct engine_map *map);
-void map_feed(struct worker *worker, struct engine_map *map);
+void map_on_no_path(struct worker *worker, struct engine_map *map);
+void map_on_usable_path(struct worker *worker, struct engine_map *map);
 /** Queue @io because the map has no usable path or no free slot. */
 void map_wait(struct worker *worker, struct io *io);
 void maps_run_waiting(struct worker *worker);

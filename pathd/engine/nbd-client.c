@@ -23,7 +23,7 @@ void client_drop_tail(struct worker *worker, struct nbd_client *client)
 }
 
 /** Save unparsed input as the client's tail. Returns false if out of memory. */
-static bool keep_tail(struct worker *worker, struct nbd_client *client, const uint8_t *bytes,
+static bool save_tail(struct worker *worker, struct nbd_client *client, const uint8_t *bytes,
 		      size_t length)
 {
 	struct client_input *input = &client->input;
@@ -50,7 +50,7 @@ static size_t unpack_tail(struct worker *worker, const struct nbd_client *client
 }
 
 /* Return whether the client's map is queueing I/O until a path recovers. */
-static bool is_stranded(const struct nbd_client *client)
+static bool waits_for_path(const struct nbd_client *client)
 {
 	const struct engine_map *map = client->map;
 
@@ -71,11 +71,11 @@ static bool has_memory(const struct worker *worker, const struct nbd_client *cli
 {
 	const struct buffers *buffers = &worker->memory.buffers;
 	const size_t free_bytes = buffers_left(buffers);
-	const size_t others = is_stranded(client) ? buffers->bytes_max / 2 : 0;
+	const size_t others = waits_for_path(client) ? buffers->bytes_max / 2 : 0;
 	const size_t left = free_bytes - MIN_OF(others, free_bytes);
 	const size_t bytes = client->buffer_bytes + buffer_size(wire->length);
 
-	if (client->buffer_bytes > 0 && !list_empty(&worker->starved_clients))
+	if (client->buffer_bytes > 0 && !list_empty(&worker->memory_waiters))
 		return false;
 	return bytes <= CLIENT_BYTES_MAX && bytes + buffer_size(wire->length) <= left;
 }
@@ -85,27 +85,27 @@ static bool has_memory(const struct worker *worker, const struct nbd_client *cli
  * is sent. But it may read no replies until all its requests have been read, and then it depends on
  * memory that other clients release.
  */
-static struct list *line_of(struct worker *worker, const struct nbd_client *client)
+static struct list *wait_list_of(struct worker *worker, const struct nbd_client *client)
 {
-	if (is_stranded(client))
-		return &worker->stranded_clients;
-	return client->buffer_bytes > 0 ? &worker->holding_clients : &worker->starved_clients;
+	if (waits_for_path(client))
+		return &worker->memory_waiters_no_path;
+	return client->buffer_bytes > 0 ? &worker->memory_waiters_holding : &worker->memory_waiters;
 }
 
 /** Append the client to the appropriate wait list, unless it is already in it. */
-static void stand_in_line(struct worker *worker, struct nbd_client *client)
+static void add_to_wait_list(struct worker *worker, struct nbd_client *client)
 {
-	struct list *line = line_of(worker, client);
+	struct list *wait_list = wait_list_of(worker, client);
 
-	if (!list_empty(&client->line_node) && client->line == line)
+	if (!list_empty(&client->memory_wait_node) && client->line == wait_list)
 		return;
-	list_remove(&client->line_node);
-	client->line = line;
-	list_append(line, &client->line_node);
+	list_remove(&client->memory_wait_node);
+	client->line = wait_list;
+	list_append(wait_list, &client->memory_wait_node);
 }
 
 /** Return whether the request may start now. If not, pause the client until resources are free. */
-static bool has_room(struct worker *worker, struct nbd_client *client,
+static bool may_start(struct worker *worker, struct nbd_client *client,
 		     const struct nbd_request *wire, enum nbd_error error)
 {
 	/*
@@ -117,11 +117,11 @@ static bool has_room(struct worker *worker, struct nbd_client *client,
 	}
 	client->paused = !error && request_carries_data(wire) && !has_memory(worker, client, wire);
 	if (client->paused)
-		stand_in_line(worker, client);
+		add_to_wait_list(worker, client);
 	return !client->paused;
 }
 
-static void refuse(struct worker *worker, struct nbd_client *client, struct request *request,
+static void reject_request(struct worker *worker, struct nbd_client *client, struct request *request,
 		   enum nbd_error error)
 {
 	if (request->wire.command == NBD_COMMAND_WRITE)
@@ -134,7 +134,7 @@ static void on_request(struct worker *worker, struct nbd_client *client,
 {
 	struct request *request = request_new(worker, client, wire);
 
-	list_remove(&client->line_node);
+	list_remove(&client->memory_wait_node);
 	if (!request) {
 		client_close(worker, client);
 		return;
@@ -142,7 +142,7 @@ static void on_request(struct worker *worker, struct nbd_client *client,
 	if (!error && !request_get_buffer(worker, request))
 		error = NBD_ENOMEM;
 	if (error) {
-		refuse(worker, client, request, error);
+		reject_request(worker, client, request, error);
 	} else if (wire->command == NBD_COMMAND_WRITE) {
 		client->input.filling = request;
 		client->input.filled = 0;
@@ -151,7 +151,7 @@ static void on_request(struct worker *worker, struct nbd_client *client,
 	}
 }
 
-static void end_filling(struct worker *worker, struct nbd_client *client)
+static void finish_payload(struct worker *worker, struct nbd_client *client)
 {
 	struct request *request = client->input.filling;
 
@@ -169,12 +169,12 @@ static size_t fill(struct worker *worker, struct nbd_client *client, const uint8
 	memcpy(input->filling->buffer + input->filled, in, bytes);
 	input->filled += (uint32_t)bytes;
 	if (input->filled == input->filling->wire.length)
-		end_filling(worker, client);
+		finish_payload(worker, client);
 	return bytes;
 }
 
 /** Parse one step of the transmission phase. Returns the bytes consumed; 0 stops parsing. */
-static size_t take_request(struct worker *worker, struct nbd_client *client, const uint8_t *in,
+static size_t parse_request(struct worker *worker, struct nbd_client *client, const uint8_t *in,
 			   size_t length)
 {
 	struct nbd_request wire;
@@ -195,20 +195,20 @@ static size_t take_request(struct worker *worker, struct nbd_client *client, con
 		return 0;
 	}
 	if (wire.command == NBD_COMMAND_DISCONNECT) {
-		client->said_goodbye = true;
-		client->state = CLIENT_LEAVING;
+		client->sent_disconnect = true;
+		client->state = CLIENT_CLOSING;
 		return 0;
 	}
 	error = nbd_request_check(&wire, &client->map->service.export,
 				  client->handshake.structured);
-	if (!has_room(worker, client, &wire, error))
+	if (!may_start(worker, client, &wire, error))
 		return 0;
 	on_request(worker, client, &wire, error);
 	return NBD_REQUEST_BYTES;
 }
 
 /** Parse one step of the handshake. Returns the bytes consumed; 0 stops parsing. */
-static size_t take_option(struct worker *worker, struct nbd_client *client, const uint8_t *in,
+static size_t parse_option(struct worker *worker, struct nbd_client *client, const uint8_t *in,
 			  size_t length)
 {
 	uint8_t out[NBD_OUTPUT_MAX];
@@ -227,7 +227,7 @@ static size_t take_option(struct worker *worker, struct nbd_client *client, cons
 		client->state = CLIENT_TRANSMISSION;
 		timer_disarm(&worker->timers, &client->handshake_timer);
 	} else if (step == NBD_STEP_END) {
-		client->state = CLIENT_LEAVING;
+		client->state = CLIENT_CLOSING;
 	}
 	return consumed;
 }
@@ -240,17 +240,17 @@ static void parse(struct worker *worker, struct nbd_client *client, const uint8_
 		size_t taken = 0;
 
 		if (client->state == CLIENT_HANDSHAKE)
-			taken = take_option(worker, client, in, length);
+			taken = parse_option(worker, client, in, length);
 		else if (client->state == CLIENT_TRANSMISSION)
-			taken = take_request(worker, client, in, length);
+			taken = parse_request(worker, client, in, length);
 		if (taken == 0)
 			break;
 		in += taken;
 		length -= taken;
 	}
-	if (client->state == CLIENT_CLOSED || client->state == CLIENT_LEAVING)
+	if (client->state == CLIENT_CLOSED || client->state == CLIENT_CLOSING)
 		return;
-	if (!keep_tail(worker, client, in, length))
+	if (!save_tail(worker, client, in, length))
 		client_close(worker, client);
 }
 
@@ -259,11 +259,11 @@ static bool read_once(struct worker *worker, struct nbd_client *client)
 {
 	struct client_input *input = &client->input;
 	uint8_t *staging = worker->memory.staging;
-	const size_t room = MAX_OF(client_share(worker, TAILS_BYTES, WORKER_STAGING_BYTES),
+	const size_t capacity = MAX_OF(client_share(worker, TAILS_BYTES, WORKER_STAGING_BYTES),
 				   (size_t)2 * CLIENT_TAIL_BYTES);
 	const size_t tail = unpack_tail(worker, client);
 	struct iovec iov[2];
-	size_t direct = 0, asked;
+	size_t direct = 0, requested;
 	ssize_t got;
 
 	if (input->filling && input->filling->wire.length - input->filled >= WORKER_DIRECT_BYTES)
@@ -272,8 +272,8 @@ static bool read_once(struct worker *worker, struct nbd_client *client)
 		iov[0] = (struct iovec){ input->filling->buffer + input->filled, direct };
 	else
 		iov[0] = (struct iovec){ NULL, 0 };
-	iov[1] = (struct iovec){ staging + tail, room - tail };
-	asked = direct + iov[1].iov_len;
+	iov[1] = (struct iovec){ staging + tail, capacity - tail };
+	requested = direct + iov[1].iov_len;
 	got = direct ? readv(client->watch.fd, iov, 2) :
 		       read(client->watch.fd, iov[1].iov_base, iov[1].iov_len);
 	if (got <= 0) {
@@ -285,13 +285,13 @@ static bool read_once(struct worker *worker, struct nbd_client *client)
 	if (direct) {
 		input->filled += (uint32_t)direct;
 		if (input->filled == input->filling->wire.length)
-			end_filling(worker, client);
+			finish_payload(worker, client);
 	}
 	parse(worker, client, staging, tail + (size_t)got - direct);
-	return (size_t)got == asked;
+	return (size_t)got == requested;
 }
 
-static bool reads(const struct nbd_client *client)
+static bool is_reading(const struct nbd_client *client)
 {
 	return !client->paused &&
 	       (client->state == CLIENT_HANDSHAKE || client->state == CLIENT_TRANSMISSION);
@@ -300,7 +300,7 @@ static bool reads(const struct nbd_client *client)
 /** Enable or disable EPOLLIN according to the client's state. */
 static void update_interest(struct worker *worker, struct nbd_client *client)
 {
-	const uint32_t events = reads(client) ? client->watch.events | EPOLLIN :
+	const uint32_t events = is_reading(client) ? client->watch.events | EPOLLIN :
 						client->watch.events & ~(uint32_t)EPOLLIN;
 
 	if (client->state != CLIENT_CLOSED && events != client->watch.events)
@@ -315,10 +315,10 @@ void client_on_ready(struct worker *worker, struct watch *watch, uint32_t events
 		return;
 	if (events & (EPOLLERR | EPOLLHUP) && !(events & EPOLLIN)) {
 		client_close(worker, client);
-		client_settle(worker, client);
+		client_reap(worker, client);
 		return;
 	}
-	for (int round = 0; round < READ_ROUNDS && reads(client); round++) {
+	for (int round = 0; round < READ_ROUNDS && is_reading(client); round++) {
 		if (!(events & EPOLLIN) || !read_once(worker, client))
 			break;
 	}
@@ -329,7 +329,7 @@ void client_on_ready(struct worker *worker, struct watch *watch, uint32_t events
 	 */
 	if (events & EPOLLOUT && list_empty(&client->output.dirty_node))
 		list_append(&worker->dirty_clients, &client->output.dirty_node);
-	client_settle(worker, client);
+	client_reap(worker, client);
 }
 
 void client_resume(struct worker *worker, struct nbd_client *client)
@@ -341,35 +341,35 @@ void client_resume(struct worker *worker, struct nbd_client *client)
 	update_interest(worker, client);
 }
 
-static bool feed(struct worker *worker, struct list *line)
+static bool resume_list(struct worker *worker, struct list *wait_list)
 {
 	struct nbd_client *client, *after;
 	bool any = false;
 
-	list_for_each_safe(client, after, line, line_node) {
+	list_for_each_safe(client, after, wait_list, memory_wait_node) {
 		struct nbd_request wire;
 
 		nbd_request_decode(client->input.tail, &wire);
 		if (!has_memory(worker, client, &wire)) {
 			/* the right list changes when its map loses or regains paths */
-			stand_in_line(worker, client);
+			add_to_wait_list(worker, client);
 			continue;
 		}
 		client_resume(worker, client);
-		client_settle(worker, client);
+		client_reap(worker, client);
 		any = true;
 	}
 	return any;
 }
 
-bool clients_feed(struct worker *worker)
+bool clients_resume_waiting(struct worker *worker)
 {
 	bool any;
 
 	if (!worker->memory.buffers.returned)
 		return false;
 	worker->memory.buffers.returned = false;
-	any = feed(worker, &worker->starved_clients);
-	any |= feed(worker, &worker->holding_clients);
-	return feed(worker, &worker->stranded_clients) || any;
+	any = resume_list(worker, &worker->memory_waiters);
+	any |= resume_list(worker, &worker->memory_waiters_holding);
+	return resume_list(worker, &worker->memory_waiters_no_path) || any;
 }

@@ -72,7 +72,7 @@ static uint8_t *reply(struct output *out, uint32_t option, uint32_t type, uint32
 	return bytes + 20;
 }
 
-static bool names_export(const struct nbd_export *export, const uint8_t *name, size_t length)
+static bool matches_export(const struct nbd_export *export, const uint8_t *name, size_t length)
 {
 	if (length == 0)
 		return true; /* the default export */
@@ -94,7 +94,7 @@ static enum nbd_step on_export_name(struct nbd_handshake *handshake,
 				    const struct client_option *message, struct output *out)
 {
 	/* NBD_OPT_EXPORT_NAME has no error reply, so close the connection. */
-	if (!names_export(export, message->data, message->length))
+	if (!matches_export(export, message->data, message->length))
 		return NBD_STEP_END;
 	put_be64(out->bytes, export->size_bytes);
 	put_be16(out->bytes + 8, flags_of(handshake, export));
@@ -161,7 +161,7 @@ static enum nbd_step on_go(struct nbd_handshake *handshake, const struct nbd_exp
 		reply(out, message->option, REPLY_INVALID, 0);
 		return NBD_STEP_NEXT;
 	}
-	if (!names_export(export, name, name_length)) {
+	if (!matches_export(export, name, name_length)) {
 		reply(out, message->option, REPLY_UNKNOWN, 0);
 		return NBD_STEP_NEXT;
 	}

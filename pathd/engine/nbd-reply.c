@@ -46,7 +46,7 @@ static void drop_sent(struct worker *worker, struct nbd_client *client, size_t b
 }
 
 /** Enable or disable EPOLLOUT. */
-static void await_room(struct worker *worker, struct nbd_client *client, bool wait)
+static void watch_writable(struct worker *worker, struct nbd_client *client, bool wait)
 {
 	const uint32_t events = wait ? client->watch.events | EPOLLOUT :
 				       client->watch.events & ~(uint32_t)EPOLLOUT;
@@ -69,14 +69,14 @@ static void flush(struct worker *worker, struct nbd_client *client)
 			if (errno == EINTR)
 				continue;
 			if (errno == EAGAIN)
-				await_room(worker, client, true);
+				watch_writable(worker, client, true);
 			else
 				client_close(worker, client);
 			return;
 		}
 		drop_sent(worker, client, (size_t)sent);
 	}
-	await_room(worker, client, false);
+	watch_writable(worker, client, false);
 }
 
 static void flush_dirty(struct worker *worker)
@@ -90,7 +90,7 @@ static void flush_dirty(struct worker *worker)
 			flush(worker, client);
 		if (client->paused && client->state == CLIENT_TRANSMISSION)
 			client_resume(worker, client);
-		client_settle(worker, client);
+		client_reap(worker, client);
 	}
 }
 
@@ -98,5 +98,5 @@ void clients_flush(struct worker *worker)
 {
 	do
 		flush_dirty(worker);
-	while (clients_feed(worker));
+	while (clients_resume_waiting(worker));
 }

@@ -41,7 +41,7 @@ struct request *request_new(struct worker *worker, struct nbd_client *client,
 	request->io.path = NULL;
 	request->io.owner = client;
 	request->io.ordered = false;
-	request->io.later_blocks = 0;
+	request->io.following_blocks = 0;
 	request->io.proof.pending = false;
 	list_append(&client->running, &request->node);
 	client->requests++;
@@ -91,7 +91,7 @@ void request_finish(struct worker *worker, struct request *request, enum nbd_err
 
 	if (client->state == CLIENT_CLOSED) {
 		request_free(worker, request);
-		client_settle(worker, client);
+		client_reap(worker, client);
 		return;
 	}
 	request->data_bytes = wire->command == NBD_COMMAND_READ && !error ? wire->length : 0;
@@ -112,36 +112,36 @@ void request_finish(struct worker *worker, struct request *request, enum nbd_err
 		list_append(&worker->dirty_clients, &client->output.dirty_node);
 }
 
-static uint32_t transfer_limit(const struct plane_unit *unit)
+static uint32_t transfer_limit(const struct plane_lun *lun)
 {
 	uint64_t bytes = IO_BYTES_MAX;
 
-	if (unit->max_transfer_blocks)
-		bytes = MIN_OF(bytes, (uint64_t)unit->max_transfer_blocks * unit->block_size);
+	if (lun->max_transfer_blocks)
+		bytes = MIN_OF(bytes, (uint64_t)lun->max_transfer_blocks * lun->block_size);
 	return (uint32_t)bytes;
 }
 
 static enum io_kind zero_kind(const struct request *request)
 {
 	const struct engine_map *map = request->client->map;
-	const struct plane_unit *unit = &map->unit;
+	const struct plane_lun *lun = &map->unit;
 
 	if (map->write_same_refused)
 		return IO_WRITE;
-	if (unit->write_same_unmap && !(request->wire.flags & NBD_COMMAND_NO_HOLE))
+	if (lun->write_same_unmap && !(request->wire.flags & NBD_COMMAND_NO_HOLE))
 		return IO_WRITE_SAME_UNMAP;
-	return unit->write_same ? IO_WRITE_SAME : IO_WRITE;
+	return lun->write_same ? IO_WRITE_SAME : IO_WRITE;
 }
 
 /** Return the maximum number of blocks for one command of @kind. */
-static uint32_t range_limit(const struct plane_unit *unit, enum io_kind kind)
+static uint32_t range_limit(const struct plane_lun *lun, enum io_kind kind)
 {
 	uint64_t blocks = ZERO_BLOCKS_MAX;
 
 	if (kind == IO_UNMAP)
-		blocks = MIN_OF(blocks, unit->unmap_max_blocks);
-	else if (unit->write_same_max_blocks)
-		blocks = MIN_OF(blocks, unit->write_same_max_blocks);
+		blocks = MIN_OF(blocks, lun->unmap_max_blocks);
+	else if (lun->write_same_max_blocks)
+		blocks = MIN_OF(blocks, lun->write_same_max_blocks);
 	return (uint32_t)blocks;
 }
 
@@ -153,51 +153,51 @@ static bool fua_of(const struct request *request)
 /** Prepare the next I/O of a trim or write-zeroes request. */
 static void plan_range(struct worker *worker, struct request *request, enum io_kind kind)
 {
-	const struct plane_unit *unit = &request->client->map->unit;
+	const struct plane_lun *lun = &request->client->map->unit;
 	const uint64_t left = request->wire.length - request->done_bytes;
-	struct io_order *order = &request->io.order;
+	struct io_spec *spec = &request->io.order;
 
-	order->kind = kind;
-	order->fua = kind == IO_WRITE && fua_of(request);
-	order->data = worker->memory.zeroes;
+	spec->kind = kind;
+	spec->fua = kind == IO_WRITE && fua_of(request);
+	spec->data = worker->memory.zeroes;
 	if (kind == IO_WRITE) {
-		const uint64_t limit = MIN_OF(transfer_limit(unit), WORKER_ZEROES_BYTES);
+		const uint64_t limit = MIN_OF(transfer_limit(lun), WORKER_ZEROES_BYTES);
 
-		order->bytes = (uint32_t)MIN_OF(left, limit);
-		order->blocks = order->bytes / unit->block_size;
+		spec->bytes = (uint32_t)MIN_OF(left, limit);
+		spec->blocks = spec->bytes / lun->block_size;
 		return;
 	}
-	order->blocks = (uint32_t)MIN_OF(left / unit->block_size,
-					 (uint64_t)range_limit(unit, kind));
-	order->bytes = kind == IO_UNMAP ? (uint32_t)sizeof(request->io.parameters) :
-					  unit->block_size;
+	spec->blocks = (uint32_t)MIN_OF(left / lun->block_size,
+					 (uint64_t)range_limit(lun, kind));
+	spec->bytes = kind == IO_UNMAP ? (uint32_t)sizeof(request->io.parameters) :
+					  lun->block_size;
 }
 
 static void plan_transfer(struct request *request, enum io_kind kind)
 {
-	const struct plane_unit *unit = &request->client->map->unit;
+	const struct plane_lun *lun = &request->client->map->unit;
 	const uint32_t left = request->wire.length - (uint32_t)request->done_bytes;
-	struct io_order *order = &request->io.order;
+	struct io_spec *spec = &request->io.order;
 
-	order->kind = kind;
-	order->fua = kind == IO_WRITE && fua_of(request);
-	order->data = request->buffer + request->done_bytes;
-	order->bytes = MIN_OF(left, transfer_limit(unit));
-	order->blocks = order->bytes / unit->block_size;
+	spec->kind = kind;
+	spec->fua = kind == IO_WRITE && fua_of(request);
+	spec->data = request->buffer + request->done_bytes;
+	spec->bytes = MIN_OF(left, transfer_limit(lun));
+	spec->blocks = spec->bytes / lun->block_size;
 }
 
 static void plan_flush(struct request *request)
 {
-	request->io.order = (struct io_order){ .kind = IO_FLUSH };
+	request->io.order = (struct io_spec){ .kind = IO_FLUSH };
 	request->flushing = true;
 }
 
 static void plan(struct worker *worker, struct request *request)
 {
-	const struct plane_unit *unit = &request->client->map->unit;
+	const struct plane_lun *lun = &request->client->map->unit;
 
 	request->io.order.lba =
-		(request->wire.offset + request->done_bytes) / unit->block_size;
+		(request->wire.offset + request->done_bytes) / lun->block_size;
 	switch (request->wire.command) {
 	case NBD_COMMAND_READ:
 		plan_transfer(request, IO_READ);
@@ -207,7 +207,7 @@ static void plan(struct worker *worker, struct request *request)
 		break;
 	case NBD_COMMAND_TRIM:
 		plan_range(worker, request,
-			   unit->unmap_max_blocks ? IO_UNMAP : IO_WRITE_SAME_UNMAP);
+			   lun->unmap_max_blocks ? IO_UNMAP : IO_WRITE_SAME_UNMAP);
 		break;
 	case NBD_COMMAND_WRITE_ZEROES:
 		plan_range(worker, request, zero_kind(request));
@@ -225,22 +225,22 @@ static uint64_t covered(const struct request *request)
 }
 
 /** Return whether a cache flush is needed to emulate FUA. */
-static bool owes_flush(const struct request *request)
+static bool needs_fua_flush(const struct request *request)
 {
-	const struct plane_unit *unit = &request->client->map->unit;
+	const struct plane_lun *lun = &request->client->map->unit;
 
-	return (request->wire.flags & NBD_COMMAND_FUA) && unit->write_cache && !request->flushing &&
+	return (request->wire.flags & NBD_COMMAND_FUA) && lun->write_cache && !request->flushing &&
 	       request->wire.command != NBD_COMMAND_READ && request->cached;
 }
 
-void request_order(struct request *request)
+void request_add_ordered(struct request *request)
 {
 	const uint64_t left = request->wire.length - request->done_bytes;
 	struct io *io = &request->io;
 
 	if (!io_changes_data(io))
 		return;
-	io->later_blocks = left / request->client->map->unit.block_size - io->order.blocks;
+	io->following_blocks = left / request->client->map->unit.block_size - io->order.blocks;
 	order_add(io);
 }
 
@@ -255,7 +255,7 @@ static void submit(struct worker *worker, struct request *request)
 	io_start(worker, request->client->map, &request->io);
 	if (request->client->state == CLIENT_CLOSED) {
 		request->io.sequence = sequence;
-		request_order(request);
+		request_add_ordered(request);
 	}
 }
 
@@ -282,11 +282,11 @@ static void on_io_done(struct worker *worker, struct io *io, int error)
 		request->cached |= !io->order.fua;
 	}
 	if (request->flushing ||
-	    (request->client->state == CLIENT_CLOSED && !request->client->said_goodbye))
+	    (request->client->state == CLIENT_CLOSED && !request->client->sent_disconnect))
 		request_finish(worker, request, NBD_OK);
 	else if (request->done_bytes < request->wire.length)
 		request_start(worker, request);
-	else if (owes_flush(request)) {
+	else if (needs_fua_flush(request)) {
 		plan_flush(request);
 		submit(worker, request);
 	} else {

@@ -20,11 +20,11 @@
 /** Return why no further client can be accepted, or NULL if one can. */
 static const char *why_full(const struct worker *worker, const struct engine_map *map)
 {
-	const struct plane_nbd *rules = map->service.rules;
+	const struct plane_nbd *settings = map->service.rules;
 
-	if (map->counters.clients >= rules->max_clients)
+	if (map->counters.clients >= settings->max_clients)
 		return "this map has as many clients as max-clients in [nbd] of pathd.conf allows";
-	if (worker->clients / CLIENTS_PER_MIB >= rules->memory_mib)
+	if (worker->clients / CLIENTS_PER_MIB >= settings->memory_mib)
 		return "pathd has as many clients as memory in [nbd] of pathd.conf allows";
 	return NULL;
 }
@@ -37,16 +37,16 @@ static void set_full(struct worker *worker, struct engine_map *map, const char *
 	if (why)
 		list_append(&worker->full_maps, &map->service.full_node);
 	counter_set(map->service.full, why);
-	engine_tell_map_clients(worker, map);
+	engine_notify_map_clients(worker, map);
 }
 
-static void tell_clients(struct worker *worker, struct engine_map *map, int change)
+static void update_client_count(struct worker *worker, struct engine_map *map, int change)
 {
 	struct engine_map *full, *after;
 
 	worker->clients += (uint32_t)change;
 	counter_add(map->counters.clients, (uint32_t)change);
-	engine_tell_map_clients(worker, map);
+	engine_notify_map_clients(worker, map);
 	list_for_each_safe(full, after, &worker->full_maps, service.full_node)
 		if (!why_full(worker, full))
 			set_full(worker, full, NULL);
@@ -54,9 +54,9 @@ static void tell_clients(struct worker *worker, struct engine_map *map, int chan
 
 /* ---- connections ---- */
 
-static void free_client(struct worker *worker, struct grave *grave)
+static void free_client(struct worker *worker, struct deferred_free *deferred_free)
 {
-	free(container_of(grave, struct nbd_client, grave));
+	free(container_of(deferred_free, struct nbd_client, deferred_free));
 }
 
 void client_close(struct worker *worker, struct nbd_client *client)
@@ -69,12 +69,12 @@ void client_close(struct worker *worker, struct nbd_client *client)
 	worker_unwatch(worker, &client->watch);
 	timers_release(&worker->timers, &client->handshake_timer);
 	close(client->watch.fd);
-	list_remove(&client->line_node);
+	list_remove(&client->memory_wait_node);
 	client_drop_tail(worker, client);
 	if (client->handshake.refusal)
-		worker->turned_away--;
+		worker->rejected_clients--;
 	else
-		tell_clients(worker, client->map, -1);
+		update_client_count(worker, client->map, -1);
 	if (client->input.filling) {
 		request_free(worker, client->input.filling);
 		client->input.filling = NULL;
@@ -83,26 +83,26 @@ void client_close(struct worker *worker, struct nbd_client *client)
 		request_free(worker,
 			     list_first(&client->output.replies, struct request, node));
 	}
-	if (!client->said_goodbye)
+	if (!client->sent_disconnect)
 		map_cancel(worker, client->map, client);
 	/*
 	 * The target may execute its in-flight writes at any time, so later overlapping I/O must
 	 * wait.
 	 */
 	list_for_each(request, &client->running, node)
-		request_order(request);
+		request_add_ordered(request);
 }
 
-void client_settle(struct worker *worker, struct nbd_client *client)
+void client_reap(struct worker *worker, struct nbd_client *client)
 {
-	if (client->state == CLIENT_LEAVING && client->requests == 0)
+	if (client->state == CLIENT_CLOSING && client->requests == 0)
 		client_close(worker, client);
 	if (client->state != CLIENT_CLOSED || client->requests > 0 || list_empty(&client->node))
 		return;
 	list_remove(&client->node);
 	list_remove(&client->output.dirty_node);
-	worker_bury(worker, &client->grave);
-	map_settle(worker, client->map);
+	worker_defer_free(worker, &client->deferred_free);
+	map_reap(worker, client->map);
 }
 
 /** The client did not select an export within handshake-timeout. */
@@ -111,7 +111,7 @@ static void on_handshake_timer(void *context, struct timer *timer)
 	struct nbd_client *client = container_of(timer, struct nbd_client, handshake_timer);
 
 	client_close(context, client);
-	client_settle(context, client);
+	client_reap(context, client);
 }
 
 static struct nbd_client *new_client(struct engine_map *map, int fd)
@@ -122,11 +122,11 @@ static struct nbd_client *new_client(struct engine_map *map, int fd)
 		return NULL;
 	client->watch = (struct watch){ .fd = fd, .ready = client_on_ready };
 	client->handshake_timer.fire = on_handshake_timer;
-	client->grave.free = free_client;
+	client->deferred_free.free = free_client;
 	client->map = map;
 	client->state = CLIENT_HANDSHAKE;
 	list_init(&client->node);
-	list_init(&client->line_node);
+	list_init(&client->memory_wait_node);
 	list_init(&client->running);
 	list_init(&client->output.replies);
 	list_init(&client->output.dirty_node);
@@ -158,7 +158,7 @@ static bool start_client(struct worker *worker, struct nbd_client *client)
 	return true;
 }
 
-static void admit_client(struct worker *worker, struct engine_map *map, int fd)
+static void accept_client(struct worker *worker, struct engine_map *map, int fd)
 {
 	const char *full = why_full(worker, map);
 	struct nbd_client *client = NULL;
@@ -169,7 +169,7 @@ static void admit_client(struct worker *worker, struct engine_map *map, int fd)
 		set_full(worker, map, full);
 	else
 		size_buffers(worker, fd);
-	if ((!full || worker->turned_away < TURNED_AWAY_MAX) &&
+	if ((!full || worker->rejected_clients < REJECTED_CLIENTS_MAX) &&
 	    send(fd, hello, sizeof(hello), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(hello))
 		client = new_client(map, fd);
 	if (!client) {
@@ -178,15 +178,15 @@ static void admit_client(struct worker *worker, struct engine_map *map, int fd)
 	}
 	if (!start_client(worker, client)) {
 		close(fd);
-		free_client(worker, &client->grave);
+		free_client(worker, &client->deferred_free);
 		return;
 	}
 	list_append(&map->service.clients, &client->node);
 	client->handshake.refusal = full;
 	if (full)
-		worker->turned_away++;
+		worker->rejected_clients++;
 	else
-		tell_clients(worker, map, 1);
+		update_client_count(worker, map, 1);
 }
 
 static void on_accept_timer(void *context, struct timer *timer)
@@ -221,7 +221,7 @@ static void on_listener(struct worker *worker, struct watch *watch, uint32_t eve
 				pause_listener(worker, map);
 			return;
 		}
-		admit_client(worker, map, fd);
+		accept_client(worker, map, fd);
 	}
 }
 
@@ -232,7 +232,7 @@ int service_start(struct worker *worker, struct engine_map *map)
 	return worker_watch(worker, &map->service.listener, EPOLLIN);
 }
 
-void service_name(struct map_service *service, const struct map_names *names)
+void service_set_names(struct map_service *service, const struct map_names *names)
 {
 	service->names = *names;
 	service->export.name_count = names->count;
@@ -266,46 +266,46 @@ void service_stop(struct worker *worker, struct engine_map *map)
 		}
 		/* A closed client's descriptor number may have been reused. */
 		if (client->state != CLIENT_CLOSED) {
-			client->state = CLIENT_LEAVING;
-			list_remove(&client->line_node);
+			client->state = CLIENT_CLOSING;
+			list_remove(&client->memory_wait_node);
 			worker_rewatch(worker, &client->watch,
 				       client->watch.events & ~(uint32_t)EPOLLIN);
 		}
-		client_settle(worker, client);
+		client_reap(worker, client);
 	}
 }
 
-static uint32_t preferred_block(const struct plane_unit *unit)
+static uint32_t preferred_block(const struct plane_lun *lun)
 {
-	uint32_t bytes = MAX_OF(unit->physical_block_size, 4096U);
+	uint32_t bytes = MAX_OF(lun->physical_block_size, 4096U);
 
 	/* The protocol requires a power of two. */
 	if (bytes & (bytes - 1))
 		bytes = 4096;
-	bytes = MAX_OF(bytes, unit->block_size);
+	bytes = MAX_OF(bytes, lun->block_size);
 	return MIN_OF(bytes, NBD_PAYLOAD_MAX);
 }
 
-void service_describe(struct engine_map *map)
+void service_update_export(struct engine_map *map)
 {
-	const struct plane_unit *unit = &map->unit;
+	const struct plane_lun *lun = &map->unit;
 	struct nbd_export *export = &map->service.export;
 
-	export->size_bytes = unit->capacity_blocks * unit->block_size;
-	export->block_min = unit->block_size;
-	export->block_preferred = preferred_block(unit);
+	export->size_bytes = lun->capacity_blocks * lun->block_size;
+	export->block_min = lun->block_size;
+	export->block_preferred = preferred_block(lun);
 	export->block_max = NBD_PAYLOAD_MAX;
 	export->simple_replies = !map->service.rules->structured_replies;
 	export->flags = NBD_FLAG_HAS_FLAGS | NBD_FLAG_SEND_FLUSH | NBD_FLAG_SEND_FUA;
 	if (map->service.rules->multi_conn)
 		export->flags |= NBD_FLAG_CAN_MULTI_CONN;
-	if (unit->read_only) {
+	if (lun->read_only) {
 		export->flags |= NBD_FLAG_READ_ONLY;
 		return;
 	}
 	export->flags |= NBD_FLAG_SEND_WRITE_ZEROES;
-	if (unit->unmap_max_blocks || unit->write_same_unmap)
+	if (lun->unmap_max_blocks || lun->write_same_unmap)
 		export->flags |= NBD_FLAG_SEND_TRIM;
-	if (unit->write_same || unit->write_same_unmap)
+	if (lun->write_same || lun->write_same_unmap)
 		export->flags |= NBD_FLAG_SEND_FAST_ZERO;
 }

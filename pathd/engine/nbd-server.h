@@ -27,7 +27,7 @@ struct map_service;
  * our limit: concurrent rejected clients that are sent the reason; further ones are just
  * disconnected
  */
-#define TURNED_AWAY_MAX 16
+#define REJECTED_CLIENTS_MAX 16
 /* our limit: clients per MiB of plane_nbd.memory_mib, so that each gets a share */
 #define CLIENTS_PER_MIB 16
 
@@ -50,20 +50,20 @@ struct client_output {
 enum client_state {
 	CLIENT_HANDSHAKE,
 	CLIENT_TRANSMISSION,
-	CLIENT_LEAVING, /* no longer reading; closes after the last reply */
+	CLIENT_CLOSING, /* no longer reading; closes after the last reply */
 	CLIENT_CLOSED,  /* socket closed; freed after the last request */
 };
 
 struct nbd_client {
 	struct watch watch;
-	struct grave grave;
+	struct deferred_free deferred_free;
 	struct engine_map *map;
 	struct list node; /* in map->service.clients */
 	enum client_state state;
 	struct timer handshake_timer; /* armed in CLIENT_HANDSHAKE */
-	bool said_goodbye; /* sent NBD_CMD_DISC, so its earlier requests are still executed */
+	bool sent_disconnect; /* sent NBD_CMD_DISC, so its earlier requests are still executed */
 	bool paused; /* too much in flight: not reading until some of it completes */
-	struct list line_node; /* in ->line while the client waits for memory */
+	struct list memory_wait_node; /* in ->line while the client waits for memory */
 	struct list *line;     /* one of the worker's memory_waiters lists */
 	struct nbd_handshake handshake;
 	struct list running;   /* struct request: received, no reply queued yet */
@@ -97,7 +97,7 @@ int service_start(struct worker *worker, struct engine_map *map);
 /** Stop accepting clients. Existing clients get their pending replies and are then closed. */
 void service_stop(struct worker *worker, struct engine_map *map);
 /** Replace the export names. */
-void service_name(struct map_service *service, const struct map_names *names);
+void service_set_names(struct map_service *service, const struct map_names *names);
 /** Replace the listening socket with @fd, and take ownership of it. */
 void service_move(struct worker *worker, struct engine_map *map, int fd);
 /**
@@ -105,19 +105,19 @@ void service_move(struct worker *worker, struct engine_map *map, int fd);
  * so connected clients keep the old one. Requests beyond the end of a shrunk LUN are rejected, and
  * only new connections see a larger size.
  */
-void service_describe(struct engine_map *map);
+void service_update_export(struct engine_map *map);
 void client_close(struct worker *worker, struct nbd_client *client);
 /** Close or free @client if its state allows that. Call it after a request has been freed. */
-void client_settle(struct worker *worker, struct nbd_client *client);
+void client_reap(struct worker *worker, struct nbd_client *client);
 
 /* nbd-client.c */
 void client_on_ready(struct worker *worker, struct watch *watch, uint32_t events);
 /** Unpause @client: parse its buffered input, then resume reading. */
 void client_resume(struct worker *worker, struct nbd_client *client);
 /** Resume the clients waiting for memory, if conditions have changed. True if any was resumed. */
-bool clients_feed(struct worker *worker);
+bool clients_resume_waiting(struct worker *worker);
 /** Force such a recheck, because a map lost or regained its paths or began to fail its I/O. */
-static inline void clients_feed_soon(struct worker *worker)
+static inline void clients_schedule_resume(struct worker *worker)
 {
 	worker->memory.buffers.returned = true;
 }
@@ -141,7 +141,7 @@ void request_start(struct worker *worker, struct request *request);
 /**
  * For a write whose client has disconnected: make later overlapping I/O wait for the whole request.
  */
-void request_order(struct request *request);
+void request_add_ordered(struct request *request);
 void request_finish(struct worker *worker, struct request *request, enum nbd_error error);
 
 /* nbd-reply.c */

@@ -47,12 +47,12 @@ static void post(struct worker *worker, struct notice *notice)
 		worker_post(worker, &notice->message);
 }
 
-static void on_starved(void *context, struct message *message)
+static void on_no_path(void *context, struct message *message)
 {
 	struct notice *notice = container_of(message, struct notice, message);
 	struct plane *plane = context;
 
-	plane->events->map_starved(plane->owner, notice->object_id, notice->part_id);
+	plane->events->map_no_path_changed(plane->owner, notice->object_id, notice->part_id);
 	free(notice);
 }
 
@@ -67,36 +67,36 @@ static void on_expired(void *context, struct message *message)
 
 static void on_clients(void *context, struct message *message)
 {
-	struct engine_map *map = container_of(message, struct engine_map, clients_news.message);
+	struct engine_map *map = container_of(message, struct engine_map, clients_notice.message);
 	struct plane *plane = context;
 	const char *full;
 
-	news_read(&map->clients_news);
+	mailbox_ack_coalesced(&map->clients_notice);
 	full = counter_get(map->service.full);
 	plane->events->map_clients(plane->owner, map->map_id, counter_get(map->counters.clients));
-	if (map->told_full == !!full)
+	if (map->full_reported == !!full)
 		return;
-	map->told_full = full;
+	map->full_reported = full;
 	plane->events->map_full(plane->owner, map->map_id, full);
 }
 
-static void on_verdict(void *context, struct message *message)
+static void on_io_result(void *context, struct message *message)
 {
 	struct notice *notice = container_of(message, struct notice, message);
 	struct plane *plane = context;
 
-	plane->events->path_verdict(plane->owner, notice->object_id, notice->part_id,
+	plane->events->path_io_result(plane->owner, notice->object_id, notice->part_id,
 				    notice->nexus, notice->rule);
 	free(notice);
 }
 
-static void on_doubt(void *context, struct message *message)
+static void on_luns_suspect(void *context, struct message *message)
 {
 	struct link *link = container_of(message, struct link, news.doubt.message);
 	struct plane *plane = context;
 
-	news_read(&link->news.doubt);
-	plane->events->session_doubted(plane->owner, link->session_id,
+	mailbox_ack_coalesced(&link->news.doubt);
+	plane->events->session_luns_suspect(plane->owner, link->session_id,
 				       counter_get(link->news.doubts));
 }
 
@@ -105,31 +105,31 @@ static void on_async(void *context, struct message *message)
 	struct notice *notice = container_of(message, struct notice, message);
 	struct plane *plane = context;
 
-	counter_add(notice->link->news.asyncs_heard, 1);
+	counter_add(notice->link->news.asyncs_handled, 1);
 	plane->events->session_async(plane->owner, notice->object_id, notice->nexus,
 				     &notice->async);
 	free(notice);
 }
 
-void engine_tell_map_starved(struct worker *worker, uint32_t map_id, bool starved)
+void engine_notify_no_path(struct worker *worker, uint32_t map_id, bool no_path)
 {
-	post(worker, new_notice(map_id, starved, on_starved));
+	post(worker, new_notice(map_id, no_path, on_no_path));
 }
 
-void engine_tell_map_expired(struct worker *worker, uint32_t map_id)
+void engine_notify_map_expired(struct worker *worker, uint32_t map_id)
 {
 	post(worker, new_notice(map_id, 0, on_expired));
 }
 
-void engine_tell_map_clients(struct worker *worker, struct engine_map *map)
+void engine_notify_map_clients(struct worker *worker, struct engine_map *map)
 {
-	mailbox_post_news(worker->outbox, &map->clients_news, on_clients);
+	mailbox_post_coalesced(worker->outbox, &map->clients_notice, on_clients);
 }
 
-void engine_tell_verdict(struct worker *worker, uint32_t map_id, const struct plane_path *path,
+void engine_notify_io_result(struct worker *worker, uint32_t map_id, const struct plane_path *path,
 			 const struct dsm_rule *rule)
 {
-	struct notice *notice = new_notice(map_id, path->path_id, on_verdict);
+	struct notice *notice = new_notice(map_id, path->path_id, on_io_result);
 
 	if (!notice)
 		return;
@@ -138,26 +138,26 @@ void engine_tell_verdict(struct worker *worker, uint32_t map_id, const struct pl
 	post(worker, notice);
 }
 
-void engine_tell_doubt(struct worker *worker, struct link *link)
+void engine_notify_luns_suspect(struct worker *worker, struct link *link)
 {
 	counter_set(link->news.doubts, worker->doubts);
-	mailbox_post_news(worker->outbox, &link->news.doubt, on_doubt);
+	mailbox_post_coalesced(worker->outbox, &link->news.doubt, on_luns_suspect);
 }
 
 /* Such a message is never dropped: it occurs only once and specifies when to reconnect. */
-static bool ends_connection(const struct plane_async *async)
+static bool drops_connection(const struct plane_async *async)
 {
 	return async->event == ISCSI_ASYNC_CONNECTION_DROP ||
 	       async->event == ISCSI_ASYNC_SESSION_DROP;
 }
 
-void engine_tell_async(struct worker *worker, struct link *link, const struct plane_async *async)
+void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async)
 {
-	struct link_news *news = &link->news;
+	struct link_notices *news = &link->news;
 	struct notice *notice;
 
-	if (news->asyncs_told - counter_get(news->asyncs_heard) >= ASYNCS_MAX &&
-	    !ends_connection(async))
+	if (news->asyncs_posted - counter_get(news->asyncs_handled) >= ASYNCS_MAX &&
+	    !drops_connection(async))
 		return;
 	notice = new_notice(link->session_id, 0, on_async);
 	if (!notice)
@@ -165,6 +165,6 @@ void engine_tell_async(struct worker *worker, struct link *link, const struct pl
 	notice->nexus = link->nexus;
 	notice->link = link;
 	notice->async = *async;
-	counter_add(news->asyncs_told, 1);
+	counter_add(news->asyncs_posted, 1);
 	post(worker, notice);
 }

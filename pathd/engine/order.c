@@ -20,7 +20,7 @@
  */
 struct undrained_write {
 	struct list node; /* in map->undrained */
-	struct io_proof drain;
+	struct io_drain drain;
 };
 
 static bool awaits_drain(const struct engine_map *map, const struct io *io)
@@ -29,7 +29,7 @@ static bool awaits_drain(const struct engine_map *map, const struct io *io)
 }
 
 /* Returns false if out of memory. */
-static bool record_undrained(struct engine_map *map, const struct io_proof *drain)
+static bool record_undrained(struct engine_map *map, const struct io_drain *drain)
 {
 	struct undrained_write *write;
 
@@ -66,21 +66,21 @@ static bool overlaps(const struct io *a, const struct io *b)
 {
 	if (!io_changes_data(a) && !io_changes_data(b))
 		return false;
-	return a->order.lba < b->order.lba + b->order.blocks + b->later_blocks &&
-	       b->order.lba < a->order.lba + a->order.blocks + a->later_blocks;
+	return a->order.lba < b->order.lba + b->order.blocks + b->following_blocks &&
+	       b->order.lba < a->order.lba + a->order.blocks + a->following_blocks;
 }
 
 void order_add(struct io *io)
 {
-	struct list *place = &io->map->ordered;
+	struct list *pos = &io->map->ordered;
 
 	if (io->ordered)
 		return;
 	/* Insert by sequence number. Search from the tail, where new I/Os belong. */
-	while (place->prev != &io->map->ordered &&
-	       list_entry(place->prev, struct io, order_node)->sequence > io->sequence)
-		place = place->prev;
-	list_append(place, &io->order_node);
+	while (pos->prev != &io->map->ordered &&
+	       list_entry(pos->prev, struct io, order_node)->sequence > io->sequence)
+		pos = pos->prev;
+	list_append(pos, &io->order_node);
 	io->ordered = true;
 }
 
@@ -120,7 +120,7 @@ void order_hold(struct worker *worker, struct io *io)
 }
 
 /* Pause the map's I/O while an ORDERED read is outstanding for any of its unacknowledged writes. */
-static void settle_quiet(struct worker *worker, struct engine_map *map)
+static void update_quiet(struct worker *worker, struct engine_map *map)
 {
 	const bool before = map->quiet;
 	const struct undrained_write *write;
@@ -149,7 +149,7 @@ void order_barrier(struct worker *worker, struct engine_map *map, uint32_t sessi
 		if (io->proof.pending && io->proof.session_id == session_id && io->proof.lun == lun)
 			io->proof.barrier = out;
 	}
-	settle_quiet(worker, map);
+	update_quiet(worker, map);
 }
 
 void order_remove(struct worker *worker, struct io *io)
@@ -158,7 +158,7 @@ void order_remove(struct worker *worker, struct io *io)
 	io->ordered = false;
 	io->proof.pending = false;
 	if (io->map->quiet)
-		settle_quiet(worker, io->map);
+		update_quiet(worker, io->map);
 	if (io->map->held > 0)
 		order_run(worker, io->map);
 }
@@ -176,17 +176,17 @@ void order_run(struct worker *worker, struct engine_map *map)
 		 * deadline.
 		 */
 		io->deadline_ms += worker->clock.now_ms - io->at_ms;
-		io_refresh(worker, io);
+		io_requeue(worker, io);
 	}
 }
 
-static bool is_drained(const struct io_proof *drain, uint32_t session_id, uint32_t nexus,
+static bool is_drained(const struct io_drain *drain, uint32_t session_id, uint32_t nexus,
 		       const uint64_t *lun)
 {
 	return drain->session_id == session_id && drain->nexus <= nexus && (!lun || drain->lun == *lun);
 }
 
-void order_proven(struct worker *worker, struct engine_map *map, uint32_t session_id,
+void order_drained(struct worker *worker, struct engine_map *map, uint32_t session_id,
 		  uint32_t nexus, const uint64_t *lun)
 {
 	struct undrained_write *write, *next;
@@ -200,7 +200,7 @@ void order_proven(struct worker *worker, struct engine_map *map, uint32_t sessio
 		if (io->proof.pending && is_drained(&io->proof, session_id, nexus, lun))
 			io->proof.pending = false;
 	}
-	settle_quiet(worker, map);
+	update_quiet(worker, map);
 	order_run(worker, map);
 }
 

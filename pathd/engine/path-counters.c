@@ -30,7 +30,7 @@ struct path_counters *path_counters_find(const struct engine_map *map, uint32_t 
 	return counters;
 }
 
-struct path_counters *path_counters_know(struct engine_map *map, uint32_t path_id)
+struct path_counters *path_counters_ensure(struct engine_map *map, uint32_t path_id)
 {
 	struct path_counters *counters = path_counters_find(map, path_id);
 
@@ -55,27 +55,27 @@ static bool is_listed(const struct engine_table *table, uint32_t path_id)
 	return false;
 }
 
-void path_counters_forget(struct engine_map *map)
+void path_counters_prune(struct engine_map *map)
 {
-	struct path_counters **place = &map->known_paths;
+	struct path_counters **pos = &map->known_paths;
 	size_t count = 0;
 
 	for (const struct path_counters *each = map->known_paths; each; each = each->next)
 		count++;
-	while (*place && count > KNOWN_PATHS_MAX) {
-		struct path_counters *counters = *place;
+	while (*pos && count > KNOWN_PATHS_MAX) {
+		struct path_counters *counters = *pos;
 
 		if (is_listed(map->table, counters->path_id)) {
-			place = &counters->next;
+			pos = &counters->next;
 			continue;
 		}
-		*place = counters->next;
+		*pos = counters->next;
 		path_counters_put(counters);
 		count--;
 	}
 }
 
-void path_counters_forget_all(struct engine_map *map)
+void path_counters_drop_all(struct engine_map *map)
 {
 	while (map->known_paths) {
 		struct path_counters *counters = map->known_paths;

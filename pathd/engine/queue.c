@@ -9,7 +9,7 @@
 #include "nbd-server.h"
 
 /* our limit: with no-path=fail, how long I/O waits for the check of a connected path */
-#define PROOF_MS 2000
+#define CHECK_WAIT_MS 2000
 
 static void set_queued(struct engine_map *map, uint32_t queued)
 {
@@ -19,11 +19,11 @@ static void set_queued(struct engine_map *map, uint32_t queued)
 static void expire(struct worker *worker, struct engine_map *map)
 {
 	map->no_path.expired = true;
-	clients_feed_soon(worker);
-	engine_tell_map_expired(worker, map->map_id);
+	clients_schedule_resume(worker);
+	engine_notify_map_expired(worker, map->map_id);
 	map_fail_waiting(worker, map, EIO);
 	order_fail(worker, map, EIO);
-	io_end_contest(worker, map); /* it then fails for lack of a path */
+	io_resume_conflicted(worker, map); /* it then fails for lack of a path */
 }
 
 static void on_no_path_timer(void *context, struct timer *timer)
@@ -35,15 +35,15 @@ static void on_no_path_timer(void *context, struct timer *timer)
  * Return whether a connected path is only waiting for a check. A LUN change and a reservation
  * conflict both take all paths out of use together, until the WWID or the keys have been reread.
  */
-static bool awaits_proof(const struct worker *worker, const struct engine_map *map)
+static bool awaits_check(const struct worker *worker, const struct engine_map *map)
 {
 	const struct engine_path *path;
 
 	list_for_each(path, &map->paths, node) {
 		const struct link *link = worker->links[path->config.session_id];
 
-		if (path->listed && link_admits(link, path->config.nexus) &&
-		    (path->contested || !link_trusts(link, &path->config)))
+		if (path->listed && link_accepts_io(link, path->config.nexus) &&
+		    (path->had_conflict || !link_path_is_verified(link, &path->config)))
 			return true;
 	}
 	return false;
@@ -55,14 +55,14 @@ static void wait_for(struct worker *worker, struct engine_no_path *no_path, uint
 	timer_arm(&worker->timers, &no_path->timer, no_path->since_ns + timeout_ms * NS_PER_MS);
 }
 
-void map_starve(struct worker *worker, struct engine_map *map)
+void map_on_no_path(struct worker *worker, struct engine_map *map)
 {
 	struct engine_no_path *no_path = &map->no_path;
 
 	if (!no_path->starved) {
 		no_path->starved = true;
-		clients_feed_soon(worker);
-		engine_tell_map_starved(worker, map->map_id, true);
+		clients_schedule_resume(worker);
+		engine_notify_no_path(worker, map->map_id, true);
 		no_path->since_ns = worker->clock.now_ns;
 	}
 	if (no_path->expired)
@@ -72,8 +72,8 @@ void map_starve(struct worker *worker, struct engine_map *map)
 		timer_disarm(&worker->timers, &no_path->timer);
 		break;
 	case PLANE_NO_PATH_FAIL:
-		if (awaits_proof(worker, map))
-			wait_for(worker, no_path, PROOF_MS);
+		if (awaits_check(worker, map))
+			wait_for(worker, no_path, CHECK_WAIT_MS);
 		else
 			expire(worker, map);
 		break;
@@ -83,7 +83,7 @@ void map_starve(struct worker *worker, struct engine_map *map)
 	}
 }
 
-void map_feed(struct worker *worker, struct engine_map *map)
+void map_on_usable_path(struct worker *worker, struct engine_map *map)
 {
 	struct engine_no_path *no_path = &map->no_path;
 
@@ -91,8 +91,8 @@ void map_feed(struct worker *worker, struct engine_map *map)
 	if (no_path->starved) {
 		no_path->starved = false;
 		no_path->expired = false;
-		clients_feed_soon(worker);
-		engine_tell_map_starved(worker, map->map_id, false);
+		clients_schedule_resume(worker);
+		engine_notify_no_path(worker, map->map_id, false);
 	}
 	map_wake(worker, map);
 }
@@ -114,14 +114,14 @@ void map_wait(struct worker *worker, struct io *io)
 	io->state = IO_WAITING;
 	io->at_ms = worker->clock.now_ms;
 	if (list_empty(&map->waiting))
-		map_await_room(worker, map);
+		map_watch_windows(worker, map);
 	list_append(&map->waiting, &io->node);
 	set_queued(map, map->counters.queued + 1);
 	if (map->choice.count > 0 && list_empty(&map->waiting_node))
 		list_append(&worker->waiting_maps, &map->waiting_node);
 }
 
-static void leave(struct worker *worker, struct io *io)
+static void dequeue(struct worker *worker, struct io *io)
 {
 	list_remove(&io->node);
 	set_queued(io->map, io->map->counters.queued - 1);
@@ -140,15 +140,15 @@ static bool run_waiting(struct worker *worker, struct engine_map *map)
 		 * behind that write.
 		 */
 		if (!list_empty(&map->ordered) && !order_allows(io)) {
-			leave(worker, io);
-			io_refresh(worker, io);
+			dequeue(worker, io);
+			io_requeue(worker, io);
 			continue;
 		}
 		if (!map_choose(map, io, worker->clock.now_ns)) {
-			map_await_room(worker, map);
+			map_watch_windows(worker, map);
 			return true;
 		}
-		leave(worker, io);
+		dequeue(worker, io);
 		io_send(worker, io);
 	}
 	return false;
@@ -169,7 +169,7 @@ void map_fail_waiting(struct worker *worker, struct engine_map *map, int error)
 	while (!list_empty(&map->waiting)) {
 		struct io *io = list_first(&map->waiting, struct io, node);
 
-		leave(worker, io);
+		dequeue(worker, io);
 		io_finish(worker, io, error);
 	}
 }
@@ -183,7 +183,7 @@ void map_cancel(struct worker *worker, struct engine_map *map, const void *owner
 	list_for_each_safe(io, after, &map->waiting, node) {
 		if (io->owner != owner || io->retried)
 			continue;
-		leave(worker, io);
+		dequeue(worker, io);
 		list_append(&cancelled, &io->node);
 	}
 	while (!list_empty(&cancelled)) {

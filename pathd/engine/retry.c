@@ -14,7 +14,7 @@
 
 #define RETRY_MAX_MS 180000     /* our limit: total retry time of an I/O while it has a path */
 /* our limit: identical results on a path are reported once per interval */
-#define SAME_VERDICT_PAUSE_MS 10
+#define REPORT_INTERVAL_MS 10
 
 _Static_assert(DSM_RETRIES_MAX * DSM_RETRY_INTERVAL_MAX_MS < RETRY_MAX_MS,
 	       "after the last repetition there is time for another path");
@@ -35,21 +35,21 @@ static enum dsm_command_class class_of(const struct io *io)
 	return DSM_COMMAND_WRITE;
 }
 
-static void tell_verdict(struct worker *worker, struct io *io, const struct dsm_rule *rule)
+static void report_result(struct worker *worker, struct io *io, const struct dsm_rule *rule)
 {
 	struct engine_path *path = io->path;
 
-	if (path->told == rule && worker->clock.now_ms - path->told_ms < SAME_VERDICT_PAUSE_MS)
+	if (path->told == rule && worker->clock.now_ms - path->reported_ms < REPORT_INTERVAL_MS)
 		return;
 	path->told = rule;
-	path->told_ms = worker->clock.now_ms;
-	engine_tell_verdict(worker, io->map->map_id, &path->config, rule);
+	path->reported_ms = worker->clock.now_ms;
+	engine_notify_io_result(worker, io->map->map_id, &path->config, rule);
 }
 
 static struct dsm_step decide(struct worker *worker, struct io *io, const struct dsm_rule *rule)
 {
 	const struct map_choice *choice = &io->map->choice;
-	struct dsm_choices choices = {
+	struct dsm_retry_context retry_context = {
 		.now_ms = worker->clock.now_ms,
 		.has_deadline = true,
 		.can_check_resv = io->map->reservation.protected,
@@ -61,20 +61,20 @@ static struct dsm_step decide(struct worker *worker, struct io *io, const struct
 		io->retried = true;
 		io->deadline_ms = worker->clock.now_ms + RETRY_MAX_MS;
 	}
-	choices.deadline_ms = io->deadline_ms;
-	return dsm_decide(rule, class_of(io), &io->attempts, &choices);
+	retry_context.deadline_ms = io->deadline_ms;
+	return dsm_decide(rule, class_of(io), &io->attempts, &retry_context);
 }
 
 static void delay_until(struct worker *worker, struct io *io, enum io_state state, uint64_t at_ms)
 {
-	struct list *place = &worker->delayed;
+	struct list *pos = &worker->delayed;
 
 	io->state = state;
 	io->at_ms = at_ms;
-	while (place->prev != &worker->delayed &&
-	       list_entry(place->prev, struct io, node)->at_ms > at_ms)
-		place = place->prev;
-	list_append(place, &io->node);
+	while (pos->prev != &worker->delayed &&
+	       list_entry(pos->prev, struct io, node)->at_ms > at_ms)
+		pos = pos->prev;
+	list_append(pos, &io->node);
 	timer_arm_sooner(&worker->timers, &worker->delay_timer, at_ms * NS_PER_MS);
 }
 
@@ -90,22 +90,22 @@ void io_on_delay_timer(void *context, struct timer *timer)
 			break;
 		}
 		list_remove(&io->node);
-		if (io->state == IO_CONTESTED) /* the keys could not be read in time */
+		if (io->state == IO_CONFLICT_WAIT) /* the keys could not be read in time */
 			io_finish(worker, io, EBADE);
 		else
-			io_refresh(worker, io);
+			io_requeue(worker, io);
 	}
 }
 
-void io_end_contest(struct worker *worker, struct engine_map *map)
+void io_resume_conflicted(struct worker *worker, struct engine_map *map)
 {
 	struct io *io, *after;
 
 	list_for_each_safe(io, after, &worker->delayed, node) {
-		if (io->map != map || io->state != IO_CONTESTED)
+		if (io->map != map || io->state != IO_CONFLICT_WAIT)
 			continue;
 		list_remove(&io->node);
-		io_refresh(worker, io);
+		io_requeue(worker, io);
 	}
 }
 
@@ -132,7 +132,7 @@ void io_fail_delayed(struct worker *worker, struct engine_map *map, int error)
  * Count a retry and, for a write, make overlapping I/O wait behind it. If the map rejects all I/O,
  * fail @io instead and return false.
  */
-static bool keep(struct worker *worker, struct io *io)
+static bool prepare_retry(struct worker *worker, struct io *io)
 {
 	if (io->map->refusal) {
 		io_finish(worker, io, io->map->refusal);
@@ -147,15 +147,15 @@ static bool keep(struct worker *worker, struct io *io)
 
 static void send_again(struct worker *worker, struct io *io, uint64_t at_ms)
 {
-	if (!keep(worker, io))
+	if (!prepare_retry(worker, io))
 		return;
 	if (at_ms <= worker->clock.now_ms)
-		io_refresh(worker, io);
+		io_requeue(worker, io);
 	else
 		delay_until(worker, io, IO_DELAYED, at_ms);
 }
 
-static void act(struct worker *worker, struct io *io, const struct dsm_step *step)
+static void execute_step(struct worker *worker, struct io *io, const struct dsm_step *step)
 {
 	struct engine_map *map = io->map;
 
@@ -170,8 +170,8 @@ static void act(struct worker *worker, struct io *io, const struct dsm_step *ste
 		io_finish(worker, io, step->error ? step->error : EIO);
 		break;
 	case DSM_STEP_HOLD:
-		if (keep(worker, io))
-			delay_until(worker, io, IO_CONTESTED, io->deadline_ms);
+		if (prepare_retry(worker, io))
+			delay_until(worker, io, IO_CONFLICT_WAIT, io->deadline_ms);
 		break;
 	case DSM_STEP_FAIL_PATH:
 		map_fail_path(worker, map, io->path);
@@ -184,30 +184,30 @@ static void act(struct worker *worker, struct io *io, const struct dsm_step *ste
 	}
 }
 
-void io_on_answer(struct worker *worker, struct io *io, const struct io_answer *answer)
+void io_on_response(struct worker *worker, struct io *io, const struct io_response *response)
 {
 	struct dsm_outcome outcome = {
 		.command = class_of(io),
-		.transport = answer->transport,
-		.status = answer->status,
+		.transport = response->transport,
+		.status = response->status,
 	};
 	const struct dsm_rule *rule;
 	struct dsm_step step;
-	bool leaves;
+	bool fails_path;
 
-	io_take_back(io);
-	scsi_sense_decode(answer->sense, answer->sense_length, &outcome.sense);
+	io_account_error(io);
+	scsi_sense_decode(response->sense, response->sense_length, &outcome.sense);
 	TRACE_6(io_not_good, io->path->config.session_id, io->path->config.lun, io->order.kind, io->order.lba,
-		answer->status, outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);
+		response->status, outcome.sense.key << 16 | outcome.sense.asc << 8 | outcome.sense.ascq);
 	rule = dsm_classify(&outcome);
 	/*
 	 * The status or sense data indicates success, but data is missing: treat it as a corrupt
 	 * transfer.
 	 */
-	if (rule->action == DSM_ACTION_OK && !answer->complete) {
+	if (rule->action == DSM_ACTION_OK && !response->complete) {
 		/* Still report the events in the sense data. */
 		if (rule->events)
-			tell_verdict(worker, io, rule);
+			report_result(worker, io, rule);
 		outcome.transport = DSM_TRANSPORT_CORRUPT;
 		rule = dsm_classify(&outcome);
 	}
@@ -218,26 +218,26 @@ void io_on_answer(struct worker *worker, struct io *io, const struct io_answer *
 	if (rule->sense == DSM_RULE_DEFERRED)
 		io->map->deferred_error = true;
 	step = decide(worker, io, rule);
-	leaves = step.kind == DSM_STEP_FAIL_PATH || step.kind == DSM_STEP_HOLD;
+	fails_path = step.kind == DSM_STEP_FAIL_PATH || step.kind == DSM_STEP_HOLD;
 	/* Bypass the rate limit when a path fails: only the manager can enable the path again. */
-	if (leaves && !io->path->failed)
+	if (fails_path && !io->path->failed)
 		io->path->told = NULL;
-	link_hear(worker, worker->links[io->path->config.session_id], rule);
-	tell_verdict(worker, io, rule);
+	link_on_lun_events(worker, worker->links[io->path->config.session_id], rule);
+	report_result(worker, io, rule);
 	/*
 	 * This nexus may have lost its key while others still have theirs. Check it before further
 	 * I/O.
 	 */
 	if (step.kind == DSM_STEP_HOLD)
-		io->path->contested = true;
-	if (leaves)
+		io->path->had_conflict = true;
+	if (fails_path)
 		map_fail_path(worker, io->map, io->path);
-	act(worker, io, &step);
+	execute_step(worker, io, &step);
 }
 
-void io_on_doubt(struct worker *worker, struct io *io)
+void io_on_suspect_lun(struct worker *worker, struct io *io)
 {
-	io_take_back(io);
+	io_account_error(io);
 	io->same_path = false;
 	io->other_path = false;
 	send_again(worker, io, worker->clock.now_ms);
@@ -253,7 +253,7 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 	struct dsm_step step;
 
 	TRACE_4(io_lost, io->path->config.session_id, io->path->config.lun, io->order.kind, io->order.lba);
-	io_take_back(io);
+	io_account_error(io);
 	step = decide(worker, io, dsm_classify(&outcome));
 	if (held) {
 		/*
@@ -264,13 +264,13 @@ bool io_on_lost(struct worker *worker, struct io *io, bool sent)
 			io->given_up = step.error;
 			step = (struct dsm_step){ .kind = DSM_STEP_FAIL_PATH };
 		}
-		io->proof = (struct io_proof){
+		io->proof = (struct io_drain){
 			.pending = true,
 			.session_id = io->path->config.session_id,
 			.nexus = io->path->config.nexus,
 			.lun = io->path->config.lun,
 		};
 	}
-	act(worker, io, &step);
+	execute_step(worker, io, &step);
 	return held;
 }

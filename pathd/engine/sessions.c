@@ -13,29 +13,29 @@
 #include "map.h"
 
 /** A session operation for the I/O thread. It has no reply. */
-struct order {
+struct operation {
 	struct message message;
 	uint32_t session_id;
 	uint32_t nexus;
-	bool one_unit;
+	bool one_lun;
 	uint64_t lun; /* valid if ->one_lun, and for run_barrier() */
-	bool barrier_out;
+	bool barrier_outstanding;
 	uint32_t drain_ms;
 	struct plane_session_timers timers;
 };
 
-static void discard_order(struct message *message)
+static void discard_operation(struct message *message)
 {
-	free(container_of(message, struct order, message));
+	free(container_of(message, struct operation, message));
 }
 
-static void post_order(struct plane *plane, const struct order *order,
+static void post_operation(struct plane *plane, const struct operation *operation,
 		       void (*run)(void *context, struct message *message))
 {
-	struct order *copy = engine_new_order(plane, sizeof(*copy));
+	struct operation *copy = engine_alloc_message(plane, sizeof(*copy));
 
-	*copy = *order;
-	copy->message = (struct message){ .run = run, .discard = discard_order };
+	*copy = *operation;
+	copy->message = (struct message){ .run = run, .discard = discard_operation };
 	mailbox_post(&plane->worker.mailbox, &copy->message);
 }
 
@@ -80,8 +80,8 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 	return 0;
 }
 
-void engine_session_ended(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			  const struct link_end *end)
+void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
+			  const struct link_down_info *end)
 {
 	plane->sessions[session_id]->attached = false;
 	plane->sessions[session_id]->lost = end->lost;
@@ -90,128 +90,128 @@ void engine_session_ended(struct plane *plane, uint32_t session_id, uint32_t nex
 
 static void run_retime(void *context, struct message *message)
 {
-	struct order *order = container_of(message, struct order, message);
+	struct operation *operation = container_of(message, struct operation, message);
 	struct worker *worker = context;
-	struct link *link = worker->links[order->session_id];
+	struct link *link = worker->links[operation->session_id];
 
 	if (link)
-		link_retime(worker, link, &order->timers);
-	free(order);
+		link_retime(worker, link, &operation->timers);
+	free(operation);
 }
 
 void engine_session_retime(struct plane *plane, uint32_t session_id,
 			   const struct plane_session_timers *timers)
 {
-	const struct order order = { .session_id = session_id, .timers = *timers };
+	const struct operation operation = { .session_id = session_id, .timers = *timers };
 
-	post_order(plane, &order, run_retime);
+	post_operation(plane, &operation, run_retime);
 }
 
 static void run_logout(void *context, struct message *message)
 {
-	struct order *order = container_of(message, struct order, message);
+	struct operation *operation = container_of(message, struct operation, message);
 	struct worker *worker = context;
-	struct link *link = worker->links[order->session_id];
+	struct link *link = worker->links[operation->session_id];
 
 	if (link)
-		link_logout(worker, link, order->drain_ms);
-	free(order);
+		link_logout(worker, link, operation->drain_ms);
+	free(operation);
 }
 
 void engine_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms)
 {
-	const struct order order = { .session_id = session_id, .drain_ms = drain_ms };
+	const struct operation operation = { .session_id = session_id, .drain_ms = drain_ms };
 
-	post_order(plane, &order, run_logout);
+	post_operation(plane, &operation, run_logout);
 }
 
 static void run_drop(void *context, struct message *message)
 {
-	struct order *order = container_of(message, struct order, message);
+	struct operation *operation = container_of(message, struct operation, message);
 	struct worker *worker = context;
-	struct link *link = worker->links[order->session_id];
+	struct link *link = worker->links[operation->session_id];
 	struct fault fault = { 0 };
 
 	if (link) {
 		fault_set(&fault, -ECONNABORTED, "the connection was dropped as asked");
 		link_down(worker, link, PLANE_DOWN_DROPPED, &fault);
 	}
-	free(order);
+	free(operation);
 }
 
 void engine_session_drop(struct plane *plane, uint32_t session_id)
 {
-	const struct order order = { .session_id = session_id };
+	const struct operation operation = { .session_id = session_id };
 
-	post_order(plane, &order, run_drop);
+	post_operation(plane, &operation, run_drop);
 }
 
-static void run_doubt(void *context, struct message *message)
+static void run_revalidate(void *context, struct message *message)
 {
-	struct order *order = container_of(message, struct order, message);
+	struct operation *operation = container_of(message, struct operation, message);
 	struct worker *worker = context;
-	struct link *link = worker->links[order->session_id];
+	struct link *link = worker->links[operation->session_id];
 
 	if (link)
-		link_doubt(worker, link);
-	free(order);
+		link_revalidate(worker, link);
+	free(operation);
 }
 
-void engine_session_doubt(struct plane *plane, uint32_t session_id)
+void engine_session_revalidate(struct plane *plane, uint32_t session_id)
 {
-	const struct order order = { .session_id = session_id };
+	const struct operation operation = { .session_id = session_id };
 
-	post_order(plane, &order, run_doubt);
+	post_operation(plane, &operation, run_revalidate);
 }
 
-static void run_proven(void *context, struct message *message)
+static void run_drained(void *context, struct message *message)
 {
-	struct order *order = container_of(message, struct order, message);
+	struct operation *operation = container_of(message, struct operation, message);
 	struct worker *worker = context;
 	struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node)
-		order_proven(worker, map, order->session_id, order->nexus,
-			     order->one_unit ? &order->lun : NULL);
-	free(order);
+		order_drained(worker, map, operation->session_id, operation->nexus,
+			     operation->one_lun ? &operation->lun : NULL);
+	free(operation);
 }
 
-void engine_session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
+void engine_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun)
 {
-	const struct order order = {
+	const struct operation operation = {
 		.session_id = session_id,
 		.nexus = nexus,
-		.one_unit = lun,
+		.one_lun = lun,
 		.lun = lun ? *lun : 0,
 	};
 
-	post_order(plane, &order, run_proven);
+	post_operation(plane, &operation, run_drained);
 }
 
 static void run_barrier(void *context, struct message *message)
 {
-	struct order *order = container_of(message, struct order, message);
+	struct operation *operation = container_of(message, struct operation, message);
 	struct worker *worker = context;
 	struct engine_map *map;
 
 	list_for_each(map, &worker->maps, node)
-		order_barrier(worker, map, order->session_id, order->lun, order->barrier_out);
-	free(order);
+		order_barrier(worker, map, operation->session_id, operation->lun, operation->barrier_outstanding);
+	free(operation);
 }
 
 void engine_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out)
 {
-	const struct order order = {
+	const struct operation operation = {
 		.session_id = session_id,
 		.lun = lun,
-		.barrier_out = out,
+		.barrier_outstanding = out,
 	};
 
-	post_order(plane, &order, run_barrier);
+	post_operation(plane, &operation, run_barrier);
 }
 
-size_t engine_session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
+size_t engine_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
 	const struct session_entry *entry = plane->sessions[session_id];
 	size_t known;
@@ -243,7 +243,7 @@ bool engine_session_stats(struct plane *plane, uint32_t session_id,
 		.pings = counter_get(counters->pings),
 		.aborts = counter_get(counters->aborts),
 		.digest_errors = counter_get(counters->digest_errors),
-		.lost_units = counter_get(counters->lost_units),
+		.unacked_lun_count = counter_get(counters->unacked_lun_count),
 		.time2wait_s = counter_get(counters->time2wait_s),
 	};
 	return true;

@@ -105,13 +105,13 @@ static int wait_for_events(struct worker *worker, struct epoll_event *events)
 	return count;
 }
 
-static void bury_all(struct worker *worker)
+static void run_deferred_frees(struct worker *worker)
 {
-	while (worker->graves) {
-		struct grave *grave = worker->graves;
+	while (worker->deferred_frees) {
+		struct deferred_free *deferred_free = worker->deferred_frees;
 
-		worker->graves = grave->next;
-		grave->free(worker, grave);
+		worker->deferred_frees = deferred_free->next;
+		deferred_free->free(worker, deferred_free);
 	}
 }
 
@@ -144,7 +144,7 @@ static void pass(struct worker *worker)
 	io_run_fresh(worker);
 	links_flush(worker);
 	clients_flush(worker);
-	bury_all(worker);
+	run_deferred_frees(worker);
 }
 
 static void *run(void *argument)
@@ -185,10 +185,10 @@ void worker_unwatch(struct worker *worker, struct watch *watch)
 	epoll_ctl(worker->epoll_fd, EPOLL_CTL_DEL, watch->fd, NULL);
 }
 
-void worker_bury(struct worker *worker, struct grave *grave)
+void worker_defer_free(struct worker *worker, struct deferred_free *deferred_free)
 {
-	grave->next = worker->graves;
-	worker->graves = grave;
+	deferred_free->next = worker->deferred_frees;
+	worker->deferred_frees = deferred_free;
 }
 
 void worker_post(struct worker *worker, struct message *message)
@@ -278,9 +278,9 @@ int worker_start(struct worker *worker, struct mailbox *outbox, uint32_t busy_po
 	list_init(&worker->open_links);
 	list_init(&worker->dirty_links);
 	list_init(&worker->dirty_clients);
-	list_init(&worker->starved_clients);
-	list_init(&worker->holding_clients);
-	list_init(&worker->stranded_clients);
+	list_init(&worker->memory_waiters);
+	list_init(&worker->memory_waiters_holding);
+	list_init(&worker->memory_waiters_no_path);
 	list_init(&worker->full_maps);
 	result = allocate(worker, memory_bytes);
 	if (result == 0)
@@ -314,6 +314,6 @@ void worker_stop(struct worker *worker)
 	mailbox_close(&worker->mailbox);
 	/* The thread has exited, so the calling thread now owns its objects. */
 	maps_stop(worker);
-	bury_all(worker);
+	run_deferred_frees(worker);
 	free_memory(worker);
 }

@@ -45,9 +45,9 @@ struct watch {
 /**
  * Defers freeing an object to the end of the pass, because a pending event may still refer to it.
  */
-struct grave {
-	struct grave *next;
-	void (*free)(struct worker *worker, struct grave *grave);
+struct deferred_free {
+	struct deferred_free *next;
+	void (*free)(struct worker *worker, struct deferred_free *deferred_free);
 };
 
 /** The worker's clock: read once after each wait. */
@@ -79,7 +79,7 @@ struct worker {
 	uint64_t alarm_ns;        /* its expiry time; 0: not armed */
 	struct mailbox mailbox;  /* from the main loop */
 	struct mailbox *outbox;  /* to the main loop */
-	struct grave *graves;
+	struct deferred_free *deferred_frees;
 	struct link **links;     /* indexed by session ID; PLANE_SESSIONS_MAX entries */
 	struct list open_links;  /* the same links as a list */
 	uint64_t doubts;         /* number of LUN revalidations started so far */
@@ -90,13 +90,13 @@ struct worker {
 	struct list waiting_maps; /* struct engine_map: with I/O that found all paths full */
 	struct list dirty_links;  /* links with output to flush */
 	struct list dirty_clients;
-	struct list starved_clients; /* clients that wait for memory and hold none, in FIFO order */
+	struct list memory_waiters; /* clients that wait for memory and hold none, in FIFO order */
 	/* waiting clients that hold some memory; served after those above */
-	struct list holding_clients;
+	struct list memory_waiters_holding;
 	/* waiting clients of maps without a usable path; no memory is reserved for them */
-	struct list stranded_clients;
+	struct list memory_waiters_no_path;
 	uint32_t clients;         /* connections to all maps */
-	uint32_t turned_away;     /* additional connections that only get a rejection message */
+	uint32_t rejected_clients;     /* additional connections that only get a rejection message */
 	struct list full_maps;    /* struct engine_map: maps that are rejecting clients */
 	struct list coalescing;   /* unused */
 	uint64_t sequence;        /* of the most recently started I/O */
@@ -117,7 +117,7 @@ int worker_watch(struct worker *worker, struct watch *watch, uint32_t events);
 void worker_rewatch(struct worker *worker, struct watch *watch, uint32_t events);
 void worker_unwatch(struct worker *worker, struct watch *watch);
 
-void worker_bury(struct worker *worker, struct grave *grave);
+void worker_defer_free(struct worker *worker, struct deferred_free *deferred_free);
 
 /** Post @message to the main loop. */
 void worker_post(struct worker *worker, struct message *message);

@@ -78,7 +78,7 @@ void disks_close(struct disks *disks);
  * Returns true if fewer concurrent test reads are possible than intended. @fault then has the
  * reason and a hint.
  */
-bool disks_lack_reads(const struct disks *disks, struct fault *fault);
+bool disks_test_reads_limited(const struct disks *disks, struct fault *fault);
 
 /**
  * disks_execute - implement plane_ops.execute. If the LUN has no device, a scan of that one LUN
@@ -108,15 +108,15 @@ bool disks_identity(const struct disks *disks, const struct disk_port *port, uin
  *
  * Returns the number of disks found, at most @max.
  */
-size_t disks_of_unit(const struct disks *disks, dev_t device,
-		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+size_t disks_of_lun(const struct disks *disks, dev_t device,
+		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max);
 /**
  * Like disks_of_lun(), for all disks that @mark covers. @mark is the name of a claim marker from
  * disks_claim_identity(), and must not be "".
  */
 size_t disks_of_mark(const struct disks *disks, const char *mark,
-		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max);
 /** Stores up to @max LUNs of the port's disks in @luns, and returns their total number. */
 size_t disks_luns(const struct disks *disks, const struct disk_port *port, uint64_t *luns,
@@ -131,14 +131,14 @@ void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lu
  * that it does not reuse those that it rejects because the session has failed. This happens a few
  * seconds later. See scsi/renew.c.
  */
-void disks_renew(struct disks *disks, const struct disk_port *port);
+void disks_realloc_requests(struct disks *disks, const struct disk_port *port);
 /**
  * Removes the temporary I/O schedulers that disks_realloc_requests() has set. Call it when no map
  * uses a disk of the port any more.
  */
-void disks_end_loans(struct disks *disks, const struct disk_port *port);
+void disks_restore_schedulers(struct disks *disks, const struct disk_port *port);
 /** Sets the port's offline devices back to running after a login. */
-void disks_revive(struct disks *disks, const struct disk_port *port);
+void disks_set_online(struct disks *disks, const struct disk_port *port);
 /**
  * disks_timeouts - set the kernel's timeouts for all current and future disks of the port.
  * @command_s: the command timeout (device/timeout), 1 .. 600 seconds
@@ -174,21 +174,21 @@ bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe);
 /** Attribute all writes up to the next disks_has_hidden_user() to a known user, such as a map. */
 void disks_ignore_writes(struct disks *disks, dev_t device);
 /** Deletes the device, including one that a pending scan is about to create. */
-void disks_forget(struct disks *disks, const struct disk_port *port, uint64_t lun);
+void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /** Like disks_delete(), unless the device is in use. */
-void disks_forget_unused(struct disks *disks, const struct disk_port *port, uint64_t lun);
+void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun);
 /**
  * Claims or releases all disks of a port. The udev rules keep other software away from claimed
  * disks. Claim a port before its first scan.
  */
 void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed);
 /** Claims or releases one disk of an unclaimed port. The claim is removed with the device. */
-void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_t lun,
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
 		      bool claimed);
 /**
  * Exempts one disk from its port's claim, or undoes that. The exemption is removed with the device.
  */
-void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted);
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted);
 /**
  * disks_claim_identity - claim all current and future disks of the same LUN as @device. The udev
  * rules match them by WWID.
@@ -204,4 +204,4 @@ bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE]);
 bool disks_claim_mark(struct disks *disks, const char *mark);
 void disks_release_identity(struct disks *disks, const char *mark);
 /** Makes udev apply its rules to the disk again. */
-void disks_show_again(struct disks *disks, dev_t device);
+void disks_retrigger_udev(struct disks *disks, dev_t device);

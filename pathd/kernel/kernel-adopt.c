@@ -12,7 +12,7 @@
 #include "base/cleanup.h"
 
 /** Callback context for kernel_found(). */
-struct look {
+struct found_visitor {
 	struct plane *plane;
 	void (*visit)(void *owner, const struct plane_found *found);
 	void *owner;
@@ -26,7 +26,7 @@ static bool same_port(const struct disk_port *a, const struct disk_port *b)
 /*
  * Adds @found to plane->found, unless it is a known port. Returns its key, or 0 if out of memory.
  */
-static uint32_t remember(struct plane *plane, const struct kernel_found *found)
+static uint32_t add_found(struct plane *plane, const struct kernel_found *found)
 {
 	struct kernel_found *grown;
 
@@ -45,19 +45,19 @@ static uint32_t remember(struct plane *plane, const struct kernel_found *found)
 
 static void on_session(void *owner, const struct plane_found *session)
 {
-	const struct look *look = owner;
+	const struct found_visitor *found_visitor = owner;
 	const struct kernel_found found = {
 		.kind = PLANE_FOUND_ISCSI,
 		.session_key = session->key,
 		.running = session->running,
 	};
-	struct plane_found told = *session;
+	struct plane_found entry = *session;
 
-	if (!session->ours && look->plane->skip_foreign)
+	if (!session->ours && found_visitor->plane->skip_foreign)
 		return;
-	told.key = remember(look->plane, &found);
-	if (told.key != 0)
-		look->visit(look->owner, &told);
+	entry.key = add_found(found_visitor->plane, &found);
+	if (entry.key != 0)
+		found_visitor->visit(found_visitor->owner, &entry);
 }
 
 static bool describe(struct plane *plane, const struct disk_target *target,
@@ -70,45 +70,45 @@ static bool describe(struct plane *plane, const struct disk_target *target,
 	out->running = true;
 	memcpy(out->transport, target->transport, sizeof(out->transport));
 	memcpy(out->name, target->name, sizeof(out->name));
-	out->key = remember(plane, &found);
+	out->key = add_found(plane, &found);
 	return out->key != 0;
 }
 
 static void on_target(void *owner, const struct disk_target *target)
 {
-	const struct look *look = owner;
+	const struct found_visitor *found_visitor = owner;
 	struct plane_found found;
 
-	if (describe(look->plane, target, &found))
-		look->visit(look->owner, &found);
+	if (describe(found_visitor->plane, target, &found))
+		found_visitor->visit(found_visitor->owner, &found);
 }
 
 void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct plane_found *found),
 		  void *owner)
 {
-	struct look look = { plane, visit, owner };
+	struct found_visitor found_visitor = { plane, visit, owner };
 
-	netlink_sessions_found(plane->kernel_sessions, on_session, &look);
+	netlink_sessions_found(plane->kernel_sessions, on_session, &found_visitor);
 	if (plane->all_transports)
-		disks_visit_targets(plane->disks, on_target, &look);
+		disks_visit_targets(plane->disks, on_target, &found_visitor);
 }
 
 /* Called when a non-iSCSI port has gained disks or lost its last one. */
 void kernel_on_target(struct plane *plane, const struct disk_target *target)
 {
 	struct kernel_session *session = kernel_session_at(plane, &target->port);
-	const bool there = disks_luns(plane->disks, &target->port, NULL, 0) > 0;
+	const bool has_disks = disks_luns(plane->disks, &target->port, NULL, 0) > 0;
 	struct plane_found found;
 	struct fault fault;
 
 	if (session && session->kind != PLANE_FOUND_SCSI)
 		return;
-	if (session && session->state == KERNEL_SESSION_UP && !there) {
+	if (session && session->state == KERNEL_SESSION_UP && !has_disks) {
 		fault_set(&fault, -ENODEV, "the last disk of %s is gone", target->name);
 		kernel_session_down(plane, session, PLANE_DOWN_RESET, &fault);
 	} else if (session && session->state == KERNEL_SESSION_UP) {
 		plane->events->nexus_luns(plane->owner, session->session_id);
-	} else if (there && plane->all_transports && describe(plane, target, &found)) {
+	} else if (has_disks && plane->all_transports && describe(plane, target, &found)) {
 		plane->events->nexus_found(plane->owner, &found);
 	}
 }
@@ -129,16 +129,16 @@ static int adopt_iscsi(struct plane *plane, const struct plane_session_config *c
 	if (netlink_sessions_host(plane->kernel_sessions, config->session_id, &port.host))
 		kernel_session_set_port(plane, session, &port);
 	kernel_hold_adopt(plane, session, found->running);
-	kernel_session_follow_maps(plane, session, false);
+	kernel_session_update_hold(plane, session, false);
 	if (!found->running) {
 		/* it is unknown how long the I/O has been held */
 		kernel_hold_begin(plane, session, 0);
 		return 0;
 	}
-	session->state = KERNEL_SESSION_COMING;
+	session->state = KERNEL_SESSION_STARTING;
 	/* the previous daemon may have exited before doing this */
 	if (session->mapped)
-		disks_renew(plane->disks, &session->port);
+		disks_realloc_requests(plane->disks, &session->port);
 	return 0;
 }
 
@@ -172,7 +172,7 @@ int kernel_nexus_adopt(struct plane *plane, const struct plane_session_config *c
 				 config->session_id);
 	session->nexus = config->nexus;
 	session->target = config->target;
-	kernel_session_keep_limits(session, &config->timers, config->lun_reset);
+	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
 	session->unwanted = false;
 	session->ending = false;
 	result = found->kind == PLANE_FOUND_ISCSI

@@ -14,10 +14,10 @@ static void append(struct plane_command ***last, struct plane_command *command)
 	*last = &command->next;
 }
 
-static void refuse(struct plane *plane, struct plane_command *command)
+static void reject(struct plane *plane, struct plane_command *command)
 {
-	append(&plane->last_refused, command);
-	kernel_soon(plane);
+	append(&plane->last_rejected, command);
+	kernel_schedule_work(plane);
 }
 
 static void send_command(struct plane *plane, const struct kernel_session *session,
@@ -26,14 +26,14 @@ static void send_command(struct plane *plane, const struct kernel_session *sessi
 	if (session->state == KERNEL_SESSION_UP)
 		disks_execute(plane->disks, &session->port, command);
 	else
-		refuse(plane, command);
+		reject(plane, command);
 }
 
 static void note_switch(struct plane *plane, const struct plane_command *command)
 {
 	struct kernel_path *path = NULL;
 
-	while ((path = kernel_path_of_unit(plane, command->session_id, command->lun, path))) {
+	while ((path = kernel_path_of_lun(plane, command->session_id, command->lun, path))) {
 		path->switching = true;
 		path->switch_admission = path->path.admission;
 	}
@@ -47,10 +47,10 @@ void kernel_execute(struct plane *plane, struct plane_command *command)
 	if (command->cdb[0] == SCSI_MAINTENANCE_OUT)
 		note_switch(plane, command);
 	if (!session)
-		refuse(plane, command);
-	else if (kernel_leave_wait(plane, command))
+		reject(plane, command);
+	else if (kernel_teardown_defer_command(plane, command))
 		return;
-	else if (session->state == KERNEL_SESSION_COMING)
+	else if (session->state == KERNEL_SESSION_STARTING)
 		append(&session->last_waiting, command);
 	else
 		send_command(plane, session, command);
@@ -71,13 +71,13 @@ void kernel_commands_release(struct plane *plane, struct kernel_session *session
 	}
 }
 
-void kernel_commands_answer(struct plane *plane)
+void kernel_complete_rejected(struct plane *plane)
 {
 	const struct plane_result result = { .outcome = PLANE_OUTCOME_NOT_SENT };
-	struct plane_command *command = plane->first_refused;
+	struct plane_command *command = plane->first_rejected;
 
-	plane->first_refused = NULL;
-	plane->last_refused = &plane->first_refused;
+	plane->first_rejected = NULL;
+	plane->last_rejected = &plane->first_rejected;
 	while (command) {
 		struct plane_command *next = command->next;
 

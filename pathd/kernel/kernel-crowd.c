@@ -10,27 +10,27 @@
 #define QUIET_MS 250    /* a gap this long between two sessions ends the burst */
 #define LONGEST_MS 8000 /* upper limit of the delay */
 
-void kernel_crowd_come(struct plane *plane, struct kernel_session *session)
+void kernel_login_burst_add(struct plane *plane, struct kernel_session *session)
 {
-	struct kernel_crowd *crowd = &plane->crowd;
+	struct kernel_login_burst *burst = &plane->crowd;
 
-	if (!session->crowded && list_empty(&crowd->sessions)) {
+	if (!session->crowded && list_empty(&burst->sessions)) {
 		kernel_session_up(plane, session);
 		return;
 	}
-	list_append(&crowd->sessions, &session->in_crowd);
-	timer_put_off(crowd->timer, QUIET_MS, LONGEST_MS, &crowd->end_ms);
+	list_append(&burst->sessions, &session->burst_node);
+	timer_debounce(burst->timer, QUIET_MS, LONGEST_MS, &burst->end_ms);
 }
 
-int kernel_crowd_on_timer(sd_event_source *source, uint64_t usec, void *owner)
+int kernel_login_burst_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct plane *plane = owner;
 
 	while (!list_empty(&plane->crowd.sessions)) {
 		struct kernel_session *session =
-			list_first(&plane->crowd.sessions, struct kernel_session, in_crowd);
+			list_first(&plane->crowd.sessions, struct kernel_session, burst_node);
 
-		list_remove(&session->in_crowd);
+		list_remove(&session->burst_node);
 		kernel_session_up(plane, session);
 	}
 	return 0;

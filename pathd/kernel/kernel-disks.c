@@ -10,12 +10,12 @@ static void on_changed(void *owner, const struct disk *disk)
 	const struct kernel_session *session = kernel_session_at(plane, &disk->port);
 
 	if (!session) {
-		kernel_others_come(plane, disk);
+		kernel_on_foreign_disk(plane, disk);
 		return;
 	}
-	kernel_maps_touch_unit(plane, session->session_id, disk->lun);
+	kernel_maps_touch_lun(plane, session->session_id, disk->lun);
 	if (disk->state == DISK_OFFLINE && session->state == KERNEL_SESSION_UP)
-		kernel_maps_tell_failed(plane, session->session_id, disk->lun);
+		kernel_maps_fail_lun(plane, session->session_id, disk->lun);
 }
 
 static void on_removed(void *owner, const struct disk *disk)
@@ -24,10 +24,10 @@ static void on_removed(void *owner, const struct disk *disk)
 	const struct kernel_session *session = kernel_session_at(plane, &disk->port);
 
 	if (disk->device != 0)
-		dm_maps_forget_device(plane->kernel_maps, disk->device);
+		dm_maps_device_removed(plane->kernel_maps, disk->device);
 	if (!session)
 		return;
-	kernel_maps_touch_unit(plane, session->session_id, disk->lun);
+	kernel_maps_touch_lun(plane, session->session_id, disk->lun);
 }
 
 static void on_attention(void *owner, const struct disk *disk, uint8_t asc, uint8_t ascq)
@@ -37,7 +37,7 @@ static void on_attention(void *owner, const struct disk *disk, uint8_t asc, uint
 
 	if (!session || session->state != KERNEL_SESSION_UP)
 		return;
-	kernel_doubt_hear(plane, session, disk->lun, asc, ascq);
+	kernel_on_unit_attention(plane, session, disk->lun, asc, ascq);
 	plane->events->unit_attention(plane->owner, session->session_id, disk->lun, asc, ascq);
 }
 
@@ -92,12 +92,12 @@ size_t kernel_nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *lun
 	 * the LUN.
 	 */
 	for (size_t i = 0; i < count; i++)
-		if (!kernel_unit_leaves(plane, session_id, luns[i]))
+		if (!kernel_lun_is_deleting(plane, session_id, luns[i]))
 			luns[left++] = luns[i];
 	return left;
 }
 
-void kernel_unit_device(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
+void kernel_lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct disk disk;
@@ -107,7 +107,7 @@ void kernel_unit_device(struct plane *plane, uint32_t session_id, uint64_t lun, 
 		snprintf(name, 32, "%s", disk.name);
 }
 
-void kernel_unit_identity(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])
+void kernel_lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 

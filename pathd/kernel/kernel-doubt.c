@@ -18,79 +18,79 @@
  * Our limit on how often a target is revalidated. Each LUN that is queried reports the same unit
  * attention again, and the kernel forwards each of them with a delay.
  */
-#define CALM_MS 2000
+#define REVALIDATE_INTERVAL_MS 2000
 
-static bool share_doubts(const struct kernel_session *a, const struct kernel_session *b)
+static bool is_same_target(const struct kernel_session *a, const struct kernel_session *b)
 {
 	return a == b || (a->target != 0 && a->target == b->target);
 }
 
-static void begin(struct plane *plane, struct kernel_session *heard)
+static void start_revalidation(struct plane *plane, struct kernel_session *reporter)
 {
 	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(plane->soon));
 	struct kernel_session *session;
 
-	if (now_ms < heard->calm_ms) {
-		heard->doubt_due = true;
-		timer_set_earlier(plane->calm, heard->calm_ms);
+	if (now_ms < reporter->next_revalidate_ms) {
+		reporter->revalidate_due = true;
+		timer_set_earlier(plane->calm, reporter->next_revalidate_ms);
 		return;
 	}
 	list_for_each(session, &plane->session_list, node) {
-		if (!share_doubts(heard, session))
+		if (!is_same_target(reporter, session))
 			continue;
-		session->calm_ms = now_ms + CALM_MS;
-		session->doubt_due = false;
+		session->next_revalidate_ms = now_ms + REVALIDATE_INTERVAL_MS;
+		session->revalidate_due = false;
 	}
-	plane->events->session_doubted(plane->owner, heard->session_id, ++plane->doubts);
+	plane->events->session_luns_suspect(plane->owner, reporter->session_id, ++plane->doubts);
 }
 
 /*
  * Ignore unit attentions from a LUN that is still being initialized, because they predate its use.
  * LUN 0 is an exception, because it is polled for LUN changes.
  */
-static bool is_news(struct plane *plane, const struct kernel_session *session, uint64_t lun)
+static bool is_relevant(struct plane *plane, const struct kernel_session *session, uint64_t lun)
 {
 	const struct kernel_path *path = NULL;
 
-	while ((path = kernel_path_of_unit(plane, session->session_id, lun, path)))
+	while ((path = kernel_path_of_lun(plane, session->session_id, lun, path)))
 		if (path->usable)
 			return true;
 	return lun == 0;
 }
 
-void kernel_doubt_hear(struct plane *plane, struct kernel_session *session, uint64_t lun,
+void kernel_on_unit_attention(struct plane *plane, struct kernel_session *session, uint64_t lun,
 		       uint8_t asc, uint8_t ascq)
 {
 	const struct dsm_rule *rule = dsm_classify_sense(SCSI_KEY_UNIT_ATTENTION, asc, ascq);
 
-	if ((rule->events & DSM_EVENTS_DOUBT) && is_news(plane, session, lun))
-		begin(plane, session);
+	if ((rule->events & DSM_EVENTS_REVALIDATE) && is_relevant(plane, session, lun))
+		start_revalidation(plane, session);
 }
 
-void kernel_session_doubt(struct plane *plane, uint32_t session_id)
+void kernel_session_revalidate(struct plane *plane, uint32_t session_id)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 
 	if (!session)
 		return;
-	session->doubt_due = true;
-	kernel_soon(plane);
+	session->revalidate_due = true;
+	kernel_schedule_work(plane);
 }
 
-void kernel_doubts_begin(struct plane *plane)
+void kernel_revalidate_due(struct plane *plane)
 {
 	struct kernel_session *session;
 
 	list_for_each(session, &plane->session_list, node) {
-		if (!session->doubt_due)
+		if (!session->revalidate_due)
 			continue;
-		session->doubt_due = false;
-		begin(plane, session);
+		session->revalidate_due = false;
+		start_revalidation(plane, session);
 	}
 }
 
-int kernel_doubt_on_timer(sd_event_source *source, uint64_t usec, void *owner)
+int kernel_revalidate_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	kernel_doubts_begin(owner);
+	kernel_revalidate_due(owner);
 	return 0;
 }

@@ -31,10 +31,10 @@
  * daemon exits, I/O waits little longer than it already has. The kernel's five retries last for 4
  * minutes in total.
  */
-#define HOLD_MORE_S 16
-#define HOLD_MORE_MAX_S 128
-#define HOLD_SPARE_MS 1500U /* extend this early, so that a busy daemon is still in time */
-#define NARROW_MS 1000      /* our limit: throttle a LUN if its barrier takes longer */
+#define HOLD_EXTEND_S 16
+#define HOLD_EXTEND_MAX_S 128
+#define HOLD_MARGIN_MS 1500U /* extend this early, so that a busy daemon is still in time */
+#define THROTTLE_AFTER_MS 1000      /* our limit: throttle a LUN if its barrier takes longer */
 
 static uint64_t now_ms(const struct plane *plane)
 {
@@ -46,9 +46,9 @@ void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *sess
 	const uint32_t long_s = session->plain.timeout_s ?: HOLD_UNMAPPED_S;
 	const uint32_t hold_s = session->mapped && !session->plain.disk[0] ? HOLD_MAPPED_S : long_s;
 
-	if (session->hold_told && session->hold_s == hold_s)
+	if (session->hold_set && session->hold_s == hold_s)
 		return;
-	session->hold_told = true;
+	session->hold_set = true;
 	session->hold_s = hold_s;
 	netlink_sessions_hold(plane->kernel_sessions, session->session_id, hold_s);
 }
@@ -60,7 +60,7 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 	/* A short timeout shows that the previous daemon found no plain disk. */
 	if (found_s <= HOLD_MAPPED_S && session->has_port)
 		kernel_plain_disks_ignore_writes(plane, session);
-	/* In an outage the value may be an extension by hold_more() instead of a setting. */
+	/* In an outage the value may be an extension by extend_hold() instead of a setting. */
 	if (found_s > (running ? HOLD_MAPPED_S : HOLD_UNMAPPED_S))
 		session->plain.timeout_s = found_s;
 }
@@ -68,7 +68,7 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 /* pathd creates sessions with a timeout of 0, which fails all I/O at the first connection error. */
 void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session)
 {
-	if (session->kind == PLANE_FOUND_ISCSI && !session->hold_told &&
+	if (session->kind == PLANE_FOUND_ISCSI && !session->hold_set &&
 	    netlink_sessions_recovery_timeout(plane->kernel_sessions, session->session_id) == 0)
 		kernel_hold_update_timeout(plane, session);
 }
@@ -84,7 +84,7 @@ static void start_plain_wait(struct plane *plane, struct kernel_session *session
  * used directly until then. It ends only when no published map lists them, because a path may be
  * missing from the tables for a while.
  */
-void kernel_session_follow_maps(struct plane *plane, struct kernel_session *session, bool listed)
+void kernel_session_update_hold(struct plane *plane, struct kernel_session *session, bool listed)
 {
 	const bool was_mapped = session->mapped;
 
@@ -98,7 +98,7 @@ void kernel_session_follow_maps(struct plane *plane, struct kernel_session *sess
 		kernel_plain_disks_check(plane, session);
 	} else {
 		session->plain.disk[0] = '\0';
-		disks_end_loans(plane->disks, &session->port);
+		disks_restore_schedulers(plane->disks, &session->port);
 	}
 	kernel_hold_update_timeout(plane, session);
 	if (session->plain.disk[0] && session->state == KERNEL_SESSION_DOWN)
@@ -111,7 +111,7 @@ void kernel_session_follow_maps(struct plane *plane, struct kernel_session *sess
  * For a disk in a map, the map's writes in flight decide. A disk that is used directly may always
  * have unacknowledged writes.
  */
-static bool may_have_lost(struct plane *plane, const struct kernel_session *session, uint64_t lun,
+static bool may_have_unacked_writes(struct plane *plane, const struct kernel_session *session, uint64_t lun,
 			  bool adopted)
 {
 	struct disk disk;
@@ -130,25 +130,25 @@ static bool may_have_lost(struct plane *plane, const struct kernel_session *sess
 	       dm_maps_device_held(plane->kernel_maps, disk.device);
 }
 
-static void note_lost(struct plane *plane, struct kernel_session *session, bool adopted)
+static void find_unacked_luns(struct plane *plane, struct kernel_session *session, bool adopted)
 {
 	const size_t count = disks_luns(plane->disks, &session->port, NULL, 0);
 	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
 
-	session->lost_count = 0;
+	session->unacked_count = 0;
 	if (session->ending) /* after a final logout, the disks are gone and had no I/O left */
 		return;
 	if (!luns) { /* out of memory: assume that all LUNs are affected */
-		session->lost_count = disks_luns(plane->disks, &session->port, session->lost, PLANE_LOST_MAX);
+		session->unacked_count = disks_luns(plane->disks, &session->port, session->lost, PLANE_UNACKED_LUNS_MAX);
 		return;
 	}
 	disks_luns(plane->disks, &session->port, luns, count);
-	for (size_t i = 0; i < count && session->lost_count <= PLANE_LOST_MAX; i++) {
-		if (!may_have_lost(plane, session, luns[i], adopted))
+	for (size_t i = 0; i < count && session->unacked_count <= PLANE_UNACKED_LUNS_MAX; i++) {
+		if (!may_have_unacked_writes(plane, session, luns[i], adopted))
 			continue;
-		if (session->lost_count < PLANE_LOST_MAX)
-			session->lost[session->lost_count] = luns[i];
-		session->lost_count++;
+		if (session->unacked_count < PLANE_UNACKED_LUNS_MAX)
+			session->lost[session->unacked_count] = luns[i];
+		session->unacked_count++;
 	}
 }
 
@@ -163,7 +163,7 @@ static void note_lost(struct plane *plane, struct kernel_session *session, bool 
  * after a crash.
  */
 static void set_depth(struct plane *plane, const struct kernel_session *lost, uint64_t lun,
-		      bool narrow)
+		      bool throttle)
 {
 	struct kernel_session *session;
 
@@ -174,12 +174,12 @@ static void set_depth(struct plane *plane, const struct kernel_session *lost, ui
 		if (session->target != lost->target || session->target == 0 ||
 		    session->state != KERNEL_SESSION_UP || session->depth == 0)
 			continue;
-		session->narrow |= narrow;
-		disks_depth(plane->disks, &session->port, &lun, narrow ? 1 : session->depth);
+		session->narrow |= throttle;
+		disks_depth(plane->disks, &session->port, &lun, throttle ? 1 : session->depth);
 	}
 }
 
-void kernel_session_widen(struct plane *plane, struct kernel_session *session)
+void kernel_session_unthrottle(struct plane *plane, struct kernel_session *session)
 {
 	if (session->narrow && session->has_port && session->depth > 0)
 		disks_depth(plane->disks, &session->port, NULL, session->depth);
@@ -193,7 +193,7 @@ static void add_barrier(struct plane *plane, struct kernel_session *session, uin
 	if (session->barrier_count == KERNEL_BARRIERS_MAX)
 		return;
 	session->barrier_count++;
-	*barrier = (struct kernel_barrier){ .lun = lun, .late_ms = now_ms(plane) + NARROW_MS };
+	*barrier = (struct kernel_barrier){ .lun = lun, .late_ms = now_ms(plane) + THROTTLE_AFTER_MS };
 	timer_set_earlier(plane->hold, barrier->late_ms);
 }
 
@@ -203,7 +203,7 @@ static void end_barrier(struct plane *plane, struct kernel_session *session, siz
 	const struct kernel_barrier barrier = session->barriers[index];
 
 	session->barriers[index] = session->barriers[--session->barrier_count];
-	if (barrier.narrows)
+	if (barrier.throttling)
 		set_depth(plane, session, barrier.lun, false);
 }
 
@@ -226,7 +226,7 @@ void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
  * Throttles the LUNs whose barriers are overdue. This is repeated, because other sessions may have
  * come up in the meantime. Returns the time of the next check.
  */
-static uint64_t narrow_late(struct plane *plane, struct kernel_session *session, uint64_t now)
+static uint64_t throttle_overdue(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
 	uint64_t next_ms = UINT64_MAX;
 
@@ -234,8 +234,8 @@ static uint64_t narrow_late(struct plane *plane, struct kernel_session *session,
 		struct kernel_barrier *barrier = &session->barriers[i];
 
 		if (barrier->late_ms <= now) {
-			barrier->narrows = true;
-			barrier->late_ms = now + NARROW_MS;
+			barrier->throttling = true;
+			barrier->late_ms = now + THROTTLE_AFTER_MS;
 			set_depth(plane, session, barrier->lun, true);
 		}
 		next_ms = MIN_OF(next_ms, barrier->late_ms);
@@ -255,27 +255,27 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
 			const struct fault *fault)
 {
 	if (session->holds && session->mapped)
-		plane->events->session_unheld(plane->owner, session->session_id, fault);
+		plane->events->session_hold_failed(plane->owner, session->session_id, fault);
 }
 
 /*
  * Extends the hold only for a mapped session. Disks that are used directly keep their own timeout,
  * but the session is checked again because it may still get a map.
  */
-static void hold_more(struct plane *plane, struct kernel_session *session, uint64_t now)
+static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
 	const uint32_t more_s = session->mapped ? session->hold_more_s : HOLD_MAPPED_S;
 
 	if (session->mapped) {
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);
-		session->hold_more_s = MIN_OF(2 * more_s, (uint32_t)HOLD_MORE_MAX_S);
+		session->hold_more_s = MIN_OF(2 * more_s, (uint32_t)HOLD_EXTEND_MAX_S);
 	}
 	session->held_until_ms = now + more_s * 1000ULL;
 }
 
-static void tell_late(struct plane *plane, const struct kernel_session *session, uint64_t now)
+static void report_hold_expired(struct plane *plane, const struct kernel_session *session, uint64_t now)
 {
-	const uint64_t late_ms = now - session->held_until_ms + HOLD_SPARE_MS;
+	const uint64_t late_ms = now - session->held_until_ms + HOLD_MARGIN_MS;
 	struct fault fault;
 
 	fault_set(&fault, -ETIME, "this daemon stood still for %llu ms", (unsigned long long)late_ms);
@@ -286,7 +286,7 @@ static void tell_late(struct plane *plane, const struct kernel_session *session,
 static void release_io(struct plane *plane, const struct kernel_session *session)
 {
 	netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, 0);
-	disks_renew(plane->disks, &session->port);
+	disks_realloc_requests(plane->disks, &session->port);
 }
 
 static void check_plain_wait(struct plane *plane, struct kernel_session *session, uint64_t now)
@@ -313,11 +313,11 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		if (!session->holds)
 			continue;
 		if (session->held_until_ms < now)
-			tell_late(plane, session, now);
-		if (session->held_until_ms <= now + HOLD_SPARE_MS)
-			hold_more(plane, session, now);
-		timer_set_earlier(plane->hold, MIN_OF(session->held_until_ms - HOLD_SPARE_MS,
-						      narrow_late(plane, session, now)));
+			report_hold_expired(plane, session, now);
+		if (session->held_until_ms <= now + HOLD_MARGIN_MS)
+			extend_hold(plane, session, now);
+		timer_set_earlier(plane->hold, MIN_OF(session->held_until_ms - HOLD_MARGIN_MS,
+						      throttle_overdue(plane, session, now)));
 	}
 	return 0;
 }
@@ -349,17 +349,17 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 		return;
 	if (session->mapped && !session->ending)
 		kernel_s = choose_outage_timeout(plane, session, kernel_s);
-	note_lost(plane, session, adopted);
+	find_unacked_luns(plane, session, adopted);
 	session->holds = true;
-	if (session->lost_count == 0) {
+	if (session->unacked_count == 0) {
 		kernel_hold_end(plane, session);
 		return;
 	}
-	session->hold_more_s = HOLD_MORE_S;
+	session->hold_more_s = HOLD_EXTEND_S;
 	session->held_until_ms = now + kernel_s * 1000ULL;
 	if (kernel_s == 0)
-		hold_more(plane, session, now);
-	timer_set_earlier(plane->hold, session->held_until_ms - HOLD_SPARE_MS);
+		extend_hold(plane, session, now);
+	timer_set_earlier(plane->hold, session->held_until_ms - HOLD_MARGIN_MS);
 }
 
 /*
@@ -371,21 +371,21 @@ void kernel_hold_end(struct plane *plane, struct kernel_session *session)
 	if (session->holds && session->mapped && session->plain.wait_until_ms == 0)
 		release_io(plane, session);
 	/* table loads may have waited for this */
-	if (session->lost_count > 0)
+	if (session->unacked_count > 0)
 		kernel_maps_touch_session(plane, session->session_id);
 	session->holds = false;
-	session->lost_count = 0;
-	kernel_leave_soon(plane);
+	session->unacked_count = 0;
+	kernel_teardown_schedule(plane);
 }
 
 /* ---- plane_ops ---- */
 
-size_t kernel_session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
+size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
-	const size_t count = session ? session->lost_count : 0;
+	const size_t count = session ? session->unacked_count : 0;
 
-	assert(max <= PLANE_LOST_MAX);
+	assert(max <= PLANE_UNACKED_LUNS_MAX);
 	for (size_t i = 0; i < count && i < max; i++)
 		luns[i] = session->lost[i];
 	return count;
@@ -395,7 +395,7 @@ size_t kernel_session_lost(struct plane *plane, uint32_t session_id, uint64_t *l
  * The kernel holds the I/O of all LUNs together, so a drain of one LUN only ends that LUN's
  * barrier.
  */
-void kernel_session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
+void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);

@@ -10,18 +10,18 @@
 #include <stdlib.h>
 #include <time.h>
 
-#define LOOK_US 2000
-#define UNIT_PATIENCE_MS 5000 /* our limit: wait for a table without the LUN */
+#define POLL_INTERVAL_US 2000
+#define TEARDOWN_TIMEOUT_MS 5000 /* our limit: wait for a table without the LUN */
 
-enum departure_kind {
-	DEPARTURE_LOGOUT,
-	DEPARTURE_SESSION, /* destroy a session that is not attached */
-	DEPARTURE_UNIT,
+enum teardown_kind {
+	TEARDOWN_LOGOUT,
+	TEARDOWN_SESSION, /* destroy a session that is not attached */
+	TEARDOWN_LUN,
 };
 
-struct departure {
+struct teardown {
 	struct list node; /* in plane->teardowns */
-	enum departure_kind kind;
+	enum teardown_kind kind;
 	uint32_t session_id;
 	uint64_t lun;         /* TEARDOWN_LUN only */
 	uint64_t deadline_us; /* monotonic */
@@ -37,7 +37,7 @@ static uint64_t now_us(struct plane *plane)
 	return now;
 }
 
-static bool unit_in_use(struct plane *plane, const struct kernel_session *session, uint64_t lun)
+static bool lun_in_use(struct plane *plane, const struct kernel_session *session, uint64_t lun)
 {
 	struct disk disk;
 
@@ -52,21 +52,21 @@ static bool session_in_use(struct plane *plane, const struct kernel_session *ses
 	bool used = false;
 
 	for (size_t i = 0; luns && i < disks_luns(plane->disks, &session->port, luns, count); i++)
-		used = used || unit_in_use(plane, session, luns[i]);
+		used = used || lun_in_use(plane, session, luns[i]);
 	free(luns);
 	return used;
 }
 
-static bool in_use(struct plane *plane, const struct departure *departure)
+static bool in_use(struct plane *plane, const struct teardown *teardown)
 {
-	const struct kernel_session *session = kernel_session_find(plane, departure->session_id);
+	const struct kernel_session *session = kernel_session_find(plane, teardown->session_id);
 
 	if (!session || !session->has_port)
 		return false;
 	/* A session that will log in again keeps its devices in the tables. */
-	if (departure->kind == DEPARTURE_LOGOUT && !session->unwanted)
+	if (teardown->kind == TEARDOWN_LOGOUT && !session->unwanted)
 		return false;
-	return departure->kind == DEPARTURE_UNIT ? unit_in_use(plane, session, departure->lun)
+	return teardown->kind == TEARDOWN_LUN ? lun_in_use(plane, session, teardown->lun)
 						 : session_in_use(plane, session);
 }
 
@@ -80,7 +80,7 @@ static void log_out(struct plane *plane, struct kernel_session *session, uint32_
 				!session->unwanted);
 }
 
-static void end_session(struct plane *plane, struct kernel_session *session)
+static void destroy_session(struct plane *plane, struct kernel_session *session)
 {
 	uint32_t host;
 
@@ -94,33 +94,33 @@ static void end_session(struct plane *plane, struct kernel_session *session)
 	kernel_session_free(plane, session);
 }
 
-static void depart(struct plane *plane, const struct departure *departure)
+static void run_teardown(struct plane *plane, const struct teardown *teardown)
 {
-	struct kernel_session *session = kernel_session_find(plane, departure->session_id);
+	struct kernel_session *session = kernel_session_find(plane, teardown->session_id);
 	const uint64_t now = now_us(plane);
-	const uint64_t left_us = departure->deadline_us > now ? departure->deadline_us - now : 0;
+	const uint64_t left_us = teardown->deadline_us > now ? teardown->deadline_us - now : 0;
 
 	if (!session)
 		return;
-	switch (departure->kind) {
-	case DEPARTURE_LOGOUT:
+	switch (teardown->kind) {
+	case TEARDOWN_LOGOUT:
 		if (session->state != KERNEL_SESSION_DOWN)
 			log_out(plane, session, (uint32_t)(left_us / 1000));
 		break;
-	case DEPARTURE_SESSION:
+	case TEARDOWN_SESSION:
 		if (session->state == KERNEL_SESSION_DOWN && session->unwanted)
-			end_session(plane, session);
+			destroy_session(plane, session);
 		break;
-	case DEPARTURE_UNIT:
+	case TEARDOWN_LUN:
 		if (session->has_port)
-			disks_forget(plane->disks, &session->port, departure->lun);
+			disks_delete(plane->disks, &session->port, teardown->lun);
 		break;
 	}
 }
 
-static void send_waiting(struct plane *plane, const struct departure *departure)
+static void send_waiting(struct plane *plane, const struct teardown *teardown)
 {
-	struct plane_command *command = departure->first_waiting;
+	struct plane_command *command = teardown->first_waiting;
 
 	while (command) {
 		struct plane_command *next = command->next;
@@ -130,16 +130,16 @@ static void send_waiting(struct plane *plane, const struct departure *departure)
 	}
 }
 
-bool kernel_leave_wait(struct plane *plane, struct plane_command *command)
+bool kernel_teardown_defer_command(struct plane *plane, struct plane_command *command)
 {
-	struct departure *departure;
+	struct teardown *teardown;
 
-	list_for_each(departure, &plane->departures, node) {
-		if (departure->kind != DEPARTURE_UNIT || departure->lun != command->lun ||
-		    departure->session_id != command->session_id)
+	list_for_each(teardown, &plane->teardowns, node) {
+		if (teardown->kind != TEARDOWN_LUN || teardown->lun != command->lun ||
+		    teardown->session_id != command->session_id)
 			continue;
-		*departure->last_waiting = command;
-		departure->last_waiting = &command->next;
+		*teardown->last_waiting = command;
+		teardown->last_waiting = &command->next;
 		return true;
 	}
 	return false;
@@ -149,64 +149,64 @@ bool kernel_leave_wait(struct plane *plane, struct plane_command *command)
  * Destroying the session would also drop the I/O that the kernel holds. Wait for the hold, which
  * has a separate time limit.
  */
-static bool holds_io(struct plane *plane, const struct departure *departure)
+static bool holds_io(struct plane *plane, const struct teardown *teardown)
 {
-	const struct kernel_session *session = kernel_session_find(plane, departure->session_id);
+	const struct kernel_session *session = kernel_session_find(plane, teardown->session_id);
 
-	return departure->kind == DEPARTURE_SESSION && session && session->holds;
+	return teardown->kind == TEARDOWN_SESSION && session && session->holds;
 }
 
-static struct departure *first_due(struct plane *plane)
+static struct teardown *first_due(struct plane *plane)
 {
 	const uint64_t now = now_us(plane);
-	struct departure *departure;
+	struct teardown *teardown;
 
-	list_for_each(departure, &plane->departures, node) {
-		if (!holds_io(plane, departure) &&
-		    (departure->deadline_us <= now || !in_use(plane, departure)))
-			return departure;
+	list_for_each(teardown, &plane->teardowns, node) {
+		if (!holds_io(plane, teardown) &&
+		    (teardown->deadline_us <= now || !in_use(plane, teardown)))
+			return teardown;
 	}
 	return NULL;
 }
 
-void kernel_leave_soon(struct plane *plane)
+void kernel_teardown_schedule(struct plane *plane)
 {
-	if (list_empty(&plane->departures))
+	if (list_empty(&plane->teardowns))
 		return;
 	sd_event_source_set_time(plane->leave, now_us(plane));
 	sd_event_source_set_enabled(plane->leave, SD_EVENT_ONESHOT);
 }
 
 /* Teardowns that wait for held I/O are not polled. They are checked when the I/O is released. */
-static void look_again(struct plane *plane)
+static void schedule_poll(struct plane *plane)
 {
-	struct departure *departure;
+	struct teardown *teardown;
 
-	list_for_each(departure, &plane->departures, node) {
-		if (holds_io(plane, departure))
+	list_for_each(teardown, &plane->teardowns, node) {
+		if (holds_io(plane, teardown))
 			continue;
-		sd_event_source_set_time(plane->leave, now_us(plane) + LOOK_US);
+		sd_event_source_set_time(plane->leave, now_us(plane) + POLL_INTERVAL_US);
 		sd_event_source_set_enabled(plane->leave, SD_EVENT_ONESHOT);
 		return;
 	}
 }
 
-static void look(struct plane *plane)
+static void run_due_teardowns(struct plane *plane)
 {
-	struct departure *departure;
+	struct teardown *teardown;
 
-	while ((departure = first_due(plane))) {
-		list_remove(&departure->node);
-		depart(plane, departure);
-		send_waiting(plane, departure);
-		free(departure);
+	while ((teardown = first_due(plane))) {
+		list_remove(&teardown->node);
+		run_teardown(plane, teardown);
+		send_waiting(plane, teardown);
+		free(teardown);
 	}
-	look_again(plane);
+	schedule_poll(plane);
 }
 
-int kernel_leave_on_timer(sd_event_source *source, uint64_t usec, void *owner)
+int kernel_teardown_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	look(owner);
+	run_due_teardowns(owner);
 	return 0;
 }
 
@@ -214,25 +214,25 @@ int kernel_leave_on_timer(sd_event_source *source, uint64_t usec, void *owner)
  * The teardown runs in the next iteration at the earliest, so that no callback is made from within
  * a call.
  */
-static void add(struct plane *plane, enum departure_kind kind, uint32_t session_id, uint64_t lun,
-		uint32_t patience_ms)
+static void add_teardown(struct plane *plane, enum teardown_kind kind, uint32_t session_id, uint64_t lun,
+		uint32_t timeout_ms)
 {
-	const struct departure wanted = {
+	const struct teardown wanted = {
 		.kind = kind,
 		.session_id = session_id,
 		.lun = lun,
-		.deadline_us = now_us(plane) + patience_ms * 1000ULL,
+		.deadline_us = now_us(plane) + timeout_ms * 1000ULL,
 	};
-	struct departure *departure = malloc(sizeof(*departure));
+	struct teardown *teardown = malloc(sizeof(*teardown));
 
-	if (!departure) {
-		depart(plane, &wanted);
+	if (!teardown) {
+		run_teardown(plane, &wanted);
 		return;
 	}
-	*departure = wanted;
-	departure->last_waiting = &departure->first_waiting;
-	list_append(&plane->departures, &departure->node);
-	kernel_leave_soon(plane);
+	*teardown = wanted;
+	teardown->last_waiting = &teardown->first_waiting;
+	list_append(&plane->teardowns, &teardown->node);
+	kernel_teardown_schedule(plane);
 }
 
 void kernel_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms)
@@ -242,10 +242,10 @@ void kernel_session_logout(struct plane *plane, uint32_t session_id, uint32_t dr
 	if (!session || session->state == KERNEL_SESSION_DOWN)
 		return;
 	kernel_maps_fail_session(plane, session_id);
-	add(plane, DEPARTURE_LOGOUT, session_id, 0, drain_ms);
+	add_teardown(plane, TEARDOWN_LOGOUT, session_id, 0, drain_ms);
 }
 
-void kernel_session_forget(struct plane *plane, uint32_t session_id)
+void kernel_session_discard(struct plane *plane, uint32_t session_id)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 
@@ -253,10 +253,10 @@ void kernel_session_forget(struct plane *plane, uint32_t session_id)
 		return;
 	session->unwanted = true;
 	if (session->state == KERNEL_SESSION_DOWN)
-		add(plane, DEPARTURE_SESSION, session_id, 0, UNIT_PATIENCE_MS);
+		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }
 
-static void make_no_disk(struct plane_command *waiting, uint64_t lun)
+static void forbid_new_disk(struct plane_command *waiting, uint64_t lun)
 {
 	for (; waiting; waiting = waiting->next)
 		if (waiting->lun == lun)
@@ -264,71 +264,71 @@ static void make_no_disk(struct plane_command *waiting, uint64_t lun)
 }
 
 /* Commands to the LUN that are still queued must not recreate its disk. */
-void kernel_unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun)
+void kernel_lun_delete(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
-	const struct departure *departure;
+	const struct teardown *teardown;
 
 	if (!session)
 		return;
-	make_no_disk(session->first_waiting, lun);
-	list_for_each(departure, &plane->departures, node)
-		if (departure->session_id == session_id)
-			make_no_disk(departure->first_waiting, lun);
-	add(plane, DEPARTURE_UNIT, session_id, lun, UNIT_PATIENCE_MS);
+	forbid_new_disk(session->first_waiting, lun);
+	list_for_each(teardown, &plane->teardowns, node)
+		if (teardown->session_id == session_id)
+			forbid_new_disk(teardown->first_waiting, lun);
+	add_teardown(plane, TEARDOWN_LUN, session_id, lun, TEARDOWN_TIMEOUT_MS);
 }
 
-void kernel_unit_forget_unused(struct plane *plane, uint32_t session_id, uint64_t lun)
+void kernel_lun_delete_unused(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 
 	if (session && session->has_port)
-		disks_forget_unused(plane->disks, &session->port, lun);
+		disks_delete_unused(plane->disks, &session->port, lun);
 }
 
-bool kernel_unit_leaves(const struct plane *plane, uint32_t session_id, uint64_t lun)
+bool kernel_lun_is_deleting(const struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	const struct departure *departure;
+	const struct teardown *teardown;
 
-	list_for_each(departure, &plane->departures, node)
-		if (departure->kind == DEPARTURE_UNIT && departure->session_id == session_id &&
-		    departure->lun == lun)
+	list_for_each(teardown, &plane->teardowns, node)
+		if (teardown->kind == TEARDOWN_LUN && teardown->session_id == session_id &&
+		    teardown->lun == lun)
 			return true;
 	return false;
 }
 
-bool kernel_unit_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
+bool kernel_lun_is_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 
-	return !kernel_unit_leaves(plane, session_id, lun) &&
+	return !kernel_lun_is_deleting(plane, session_id, lun) &&
 	       (!session || !session->has_port || !disks_have(plane->disks, &session->port, lun));
 }
 
-void kernel_leave_now(struct plane *plane, uint32_t session_id)
+void kernel_teardown_on_down(struct plane *plane, uint32_t session_id)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
-	struct departure *departure, *after;
+	struct teardown *teardown, *after;
 
-	list_for_each_safe(departure, after, &plane->departures, node) {
-		if (departure->session_id != session_id || departure->kind != DEPARTURE_LOGOUT)
+	list_for_each_safe(teardown, after, &plane->teardowns, node) {
+		if (teardown->session_id != session_id || teardown->kind != TEARDOWN_LOGOUT)
 			continue;
-		list_remove(&departure->node);
-		free(departure);
+		list_remove(&teardown->node);
+		free(teardown);
 	}
 	/*
 	 * The logout would have destroyed the session, and the manager does not request that again.
 	 */
 	if (session->unwanted && !session->ending)
-		add(plane, DEPARTURE_SESSION, session_id, 0, UNIT_PATIENCE_MS);
+		add_teardown(plane, TEARDOWN_SESSION, session_id, 0, TEARDOWN_TIMEOUT_MS);
 }
 
-void kernel_leave_free(struct plane *plane)
+void kernel_teardown_free(struct plane *plane)
 {
-	while (!list_empty(&plane->departures)) {
-		struct departure *departure = list_first(&plane->departures, struct departure, node);
+	while (!list_empty(&plane->teardowns)) {
+		struct teardown *teardown = list_first(&plane->teardowns, struct teardown, node);
 
-		list_remove(&departure->node);
-		free(departure);
+		list_remove(&teardown->node);
+		free(teardown);
 	}
 }

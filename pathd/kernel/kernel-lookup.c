@@ -7,37 +7,37 @@
 
 #include <string.h>
 
-static uint64_t unit_hash(uint32_t session_id, uint64_t lun)
+static uint64_t lun_hash(uint32_t session_id, uint64_t lun)
 {
 	return hash_number(lun ^ hash_number(session_id));
 }
 
-void kernel_map_list_paths(struct plane *plane, struct kernel_map *map)
+void kernel_map_index_paths(struct plane *plane, struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		struct kernel_path *path = &map->paths[i];
 
 		path->map = map;
-		hash_put(&plane->paths_by_unit, &path->by_unit,
-			 unit_hash(path->path.session_id, path->path.lun));
+		hash_put(&plane->paths_by_session_lun, &path->lun_node,
+			 lun_hash(path->path.session_id, path->path.lun));
 	}
 }
 
-void kernel_map_unlist_paths(struct plane *plane, struct kernel_map *map)
+void kernel_map_unindex_paths(struct plane *plane, struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++)
-		hash_remove(&plane->paths_by_unit, &map->paths[i].by_unit);
+		hash_remove(&plane->paths_by_session_lun, &map->paths[i].lun_node);
 }
 
-struct kernel_path *kernel_path_of_unit(struct plane *plane, uint32_t session_id, uint64_t lun,
+struct kernel_path *kernel_path_of_lun(struct plane *plane, uint32_t session_id, uint64_t lun,
 					const struct kernel_path *before)
 {
 	struct hash_node *node =
-		before ? hash_next(&before->by_unit) :
-			 hash_first(&plane->paths_by_unit, unit_hash(session_id, lun));
+		before ? hash_next(&before->lun_node) :
+			 hash_first(&plane->paths_by_session_lun, lun_hash(session_id, lun));
 
 	for (; node; node = hash_next(node)) {
-		struct kernel_path *path = container_of(node, struct kernel_path, by_unit);
+		struct kernel_path *path = container_of(node, struct kernel_path, lun_node);
 
 		if (path->path.session_id == session_id && path->path.lun == lun)
 			return path;
@@ -62,7 +62,7 @@ void kernel_map_touch(struct plane *plane, struct kernel_map *map)
 {
 	list_remove(&map->dirty);
 	list_append(&plane->dirty_maps, &map->dirty);
-	kernel_soon(plane);
+	kernel_schedule_work(plane);
 }
 
 void kernel_maps_touch_session(struct plane *plane, uint32_t session_id)
@@ -79,11 +79,11 @@ void kernel_maps_touch_session(struct plane *plane, uint32_t session_id)
 	}
 }
 
-void kernel_maps_touch_unit(struct plane *plane, uint32_t session_id, uint64_t lun)
+void kernel_maps_touch_lun(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_path *path = NULL;
 
-	while ((path = kernel_path_of_unit(plane, session_id, lun, path)))
+	while ((path = kernel_path_of_lun(plane, session_id, lun, path)))
 		kernel_map_touch(plane, path->map);
 }
 
@@ -93,7 +93,7 @@ struct port_search {
 	const struct disk_port *port;
 };
 
-static bool is_behind(void *owner, dev_t device)
+static bool is_on_port(void *owner, dev_t device)
 {
 	const struct port_search *search = owner;
 	struct disk disk;
@@ -109,5 +109,5 @@ bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port)
 {
 	struct port_search search = { plane->disks, port };
 
-	return dm_maps_have(plane->kernel_maps, is_behind, &search);
+	return dm_maps_have(plane->kernel_maps, is_on_port, &search);
 }

@@ -16,7 +16,7 @@
  * Marks the map's usable paths on this session as unusable and stores their devices in @devices.
  * Returns their number.
  */
-static size_t collect(struct kernel_map *map, uint32_t session_id, dev_t *devices)
+static size_t collect_usable_devices(struct kernel_map *map, uint32_t session_id, dev_t *devices)
 {
 	size_t count = 0;
 
@@ -35,18 +35,18 @@ void kernel_maps_fail_session(struct plane *plane, uint32_t session_id)
 {
 	cleanup(freep) dev_t *devices = NULL;
 	struct kernel_map *map;
-	size_t count = 0, room = 0;
+	size_t count = 0, capacity = 0;
 
 	list_for_each(map, &plane->maps, node)
-		room += map->path_count;
-	devices = calloc(room + 1, sizeof(*devices));
+		capacity += map->path_count;
+	devices = calloc(capacity + 1, sizeof(*devices));
 	if (!devices) {
 		/* Fall back to failing the paths with a table update. */
 		kernel_maps_touch_session(plane, session_id);
 		return;
 	}
 	list_for_each(map, &plane->maps, node)
-		count += collect(map, session_id, devices + count);
+		count += collect_usable_devices(map, session_id, devices + count);
 	if (count > 0)
 		dm_maps_fail_devices(plane->kernel_maps, devices, count);
 }
@@ -61,23 +61,23 @@ static const struct dsm_rule *path_failed_rule(void)
 	return dsm_classify(&outcome);
 }
 
-static void tell_failed(struct plane *plane, uint32_t map_id, const struct kernel_path *path)
+static void report_path_failed(struct plane *plane, uint32_t map_id, const struct kernel_path *path)
 {
-	plane->events->path_verdict(plane->owner, map_id, path->path.path_id, path->path.nexus,
+	plane->events->path_io_result(plane->owner, map_id, path->path.path_id, path->path.nexus,
 				    path_failed_rule());
 }
 
-void kernel_maps_tell_failed(struct plane *plane, uint32_t session_id, uint64_t lun)
+void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
-	struct kernel_path *path = kernel_path_of_unit(plane, session_id, lun, NULL);
+	struct kernel_path *path = kernel_path_of_lun(plane, session_id, lun, NULL);
 
 	while (path && !path->usable)
-		path = kernel_path_of_unit(plane, session_id, lun, path);
+		path = kernel_path_of_lun(plane, session_id, lun, path);
 	if (!path)
 		return;
 	path->usable = false;
 	dm_maps_fail_path(plane->kernel_maps, path->map->map_id, path->device);
-	tell_failed(plane, path->map->map_id, path);
+	report_path_failed(plane, path->map->map_id, path);
 }
 
 /* ---- device-mapper events ---- */
@@ -92,14 +92,14 @@ static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 	if (!path || !path->usable)
 		return;
 	path->usable = false;
-	tell_failed(plane, map_id, path);
+	report_path_failed(plane, map_id, path);
 }
 
-static void on_starved(void *owner, uint32_t map_id, bool starved)
+static void on_no_path_changed(void *owner, uint32_t map_id, bool no_path)
 {
 	struct plane *plane = owner;
 
-	plane->events->map_starved(plane->owner, map_id, starved);
+	plane->events->map_no_path_changed(plane->owner, map_id, no_path);
 }
 
 static void on_expired(void *owner, uint32_t map_id)
@@ -116,7 +116,7 @@ static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
 	plane->events->map_clients(plane->owner, map_id, open_count);
 }
 
-static void on_trouble(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
 	struct kernel_map *map = kernel_map_by_id(plane, map_id);
@@ -127,7 +127,7 @@ static void on_trouble(void *owner, uint32_t map_id, const struct fault *fault)
 	dm_maps_device(plane->kernel_maps, map_id, device);
 	if (map && !device[0])
 		map->refused = true;
-	plane->events->map_trouble(plane->owner, map_id, fault);
+	plane->events->map_load_error(plane->owner, map_id, fault);
 }
 
 static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
@@ -146,11 +146,11 @@ static void on_loaded(void *owner, uint32_t map_id)
 		return;
 	kernel_map_loaded(plane, map);
 	if (map->refused)
-		plane->events->map_trouble(plane->owner, map_id, &(struct fault){ 0 });
+		plane->events->map_load_error(plane->owner, map_id, &(struct fault){ 0 });
 	map->refused = false;
 }
 
-static void on_kept(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct plane *plane = owner;
 	struct kernel_map *map = kernel_map_by_id(plane, map_id);
@@ -159,7 +159,7 @@ static void on_kept(void *owner, uint32_t map_id, const struct fault *fault)
 		map->removing = false;
 		kernel_map_touch(plane, map);
 	}
-	plane->events->map_kept(plane->owner, map_id, fault);
+	plane->events->map_remove_failed(plane->owner, map_id, fault);
 }
 
 static void on_removed(void *owner, uint32_t map_id)
@@ -168,7 +168,7 @@ static void on_removed(void *owner, uint32_t map_id)
 	struct kernel_map *map = kernel_map_by_id(plane, map_id);
 
 	if (map && map->removing)
-		kernel_map_forget(plane, map);
+		kernel_map_removed(plane, map);
 	plane->events->map_gone(plane->owner, map_id);
 }
 
@@ -181,13 +181,13 @@ static void on_vanished(void *owner, uint32_t map_id)
 
 const struct dm_maps_events kernel_maps_events = {
 	.path_failed = on_path_failed,
-	.starved = on_starved,
+	.starved = on_no_path_changed,
 	.expired = on_expired,
 	.users = on_users,
 	.loaded = on_loaded,
-	.trouble = on_trouble,
+	.trouble = on_load_error,
 	.shared = on_shared,
-	.kept = on_kept,
+	.kept = on_remove_failed,
 	.removed = on_removed,
 	.vanished = on_vanished,
 };

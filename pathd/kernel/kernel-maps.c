@@ -18,7 +18,7 @@
 
 void kernel_map_free(struct plane *plane, struct kernel_map *map)
 {
-	kernel_map_unlist_paths(plane, map);
+	kernel_map_unindex_paths(plane, map);
 	hash_remove(&plane->maps_by_id, &map->by_id);
 	list_remove(&map->node);
 	list_remove(&map->dirty);
@@ -76,17 +76,17 @@ static struct kernel_path *merge_paths(const struct kernel_map *map,
  * Returns the path's session if its port is not claimed as a whole, for example because it may have
  * the root disk. Otherwise returns NULL.
  */
-static const struct kernel_session *shared_port(struct plane *plane, const struct kernel_path *path)
+static const struct kernel_session *session_if_unclaimed(struct plane *plane, const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
 	return session && session->has_port && !session->claimed ? session : NULL;
 }
 
-static void end_claim(struct plane *plane, struct kernel_path *path)
+static void release_claim(struct plane *plane, struct kernel_path *path)
 {
 	if (path->claimed != 0)
-		disks_claim_unit(plane->disks, &path->claimed_port, path->path.lun, false);
+		disks_claim_lun(plane->disks, &path->claimed_port, path->path.lun, false);
 	path->claimed = 0;
 }
 
@@ -96,22 +96,22 @@ static void end_claim(struct plane *plane, struct kernel_path *path)
  */
 static void claim(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
 {
-	const struct kernel_session *session = path->listed ? shared_port(plane, path) : NULL;
+	const struct kernel_session *session = path->listed ? session_if_unclaimed(plane, path) : NULL;
 
 	if (session && path->claimed == path->device)
 		return;
-	end_claim(plane, path);
+	release_claim(plane, path);
 	if (!session || !dm_maps_has_device(plane->kernel_maps, map->map_id, path->device))
 		return;
 	path->claimed = path->device;
 	path->claimed_port = session->port;
-	disks_claim_unit(plane->disks, &session->port, path->path.lun, true);
+	disks_claim_lun(plane->disks, &session->port, path->path.lun, true);
 }
 
 static void unclaim(struct plane *plane, struct kernel_path *path)
 {
 	path->listed = false;
-	end_claim(plane, path);
+	release_claim(plane, path);
 }
 
 /* Frees a map that was never created in the kernel. */
@@ -122,7 +122,7 @@ static void discard(struct plane *plane, struct kernel_map *map)
 	kernel_map_free(plane, map);
 }
 
-static int take_config(struct plane *plane, struct kernel_map *map,
+static int copy_config(struct plane *plane, struct kernel_map *map,
 		       const struct plane_map_config *config, struct fault *fault)
 {
 	cleanup(freep) char *name = strdup(config->name);
@@ -135,7 +135,7 @@ static int take_config(struct plane *plane, struct kernel_map *map,
 		if (!find_path(paths, config->path_count, map->paths[i].path.path_id))
 			unclaim(plane, &map->paths[i]);
 	}
-	kernel_map_unlist_paths(plane, map);
+	kernel_map_unindex_paths(plane, map);
 	free(map->name);
 	free(map->identity);
 	free(map->paths);
@@ -143,7 +143,7 @@ static int take_config(struct plane *plane, struct kernel_map *map,
 	map->identity = take(identity);
 	map->paths = take(paths);
 	map->path_count = config->path_count;
-	kernel_map_list_paths(plane, map);
+	kernel_map_index_paths(plane, map);
 	map->unit = config->unit;
 	map->policy = config->policy;
 	map->no_path = config->no_path;
@@ -166,7 +166,7 @@ static uint64_t wanted_sectors(const struct kernel_map *map)
 	return map->unit.capacity_blocks * (map->unit.block_size / SECTOR_BYTES);
 }
 
-static void look_up(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
+static void update_path_state(struct plane *plane, const struct kernel_map *map, struct kernel_path *path)
 {
 	struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 	const bool has_port = session && session->has_port;
@@ -189,7 +189,7 @@ static void look_up(struct plane *plane, const struct kernel_map *map, struct ke
 	 */
 	rescan = kernel_path_has_switched(path);
 	rescan |= kernel_path_became_writable(path, map->unit.read_only);
-	rescan |= kernel_path_ask_size(path, wanted_sectors(map), session->nexus);
+	rescan |= kernel_path_needs_rescan(path, wanted_sectors(map), session->nexus);
 	if (rescan)
 		disks_rescan(plane->disks, &session->port, path->path.lun);
 }
@@ -207,14 +207,14 @@ static bool is_listed(const struct plane *plane, uint32_t session_id)
 	return false;
 }
 
-static void follow_sessions(struct plane *plane, const struct kernel_map *map)
+static void update_hold_times(struct plane *plane, const struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		const uint32_t session_id = map->paths[i].path.session_id;
 		struct kernel_session *session = kernel_session_find(plane, session_id);
 
 		if (session)
-			kernel_session_follow_maps(plane, session,
+			kernel_session_update_hold(plane, session,
 						   map->paths[i].listed ||
 							   is_listed(plane, session_id));
 	}
@@ -224,7 +224,7 @@ static void follow_sessions(struct plane *plane, const struct kernel_map *map)
  * Keeps the claim if a pre-existing map still uses the disk. The exemption is set even if this
  * daemon has not claimed the port, because the previous daemon may have done so.
  */
-void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
+void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct disk disk;
@@ -233,19 +233,19 @@ void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun)
 	    (disk.device != 0 && dm_maps_found_with(plane->kernel_maps, disk.device)))
 		return;
 	kernel_hold_on_excluded(plane, session);
-	disks_except_unit(plane->disks, &session->port, lun, true);
+	disks_exempt_lun(plane->disks, &session->port, lun, true);
 }
 
 /*
  * Removes the exemption only once the loaded table uses the disk. Claiming a mounted disk would get
  * it unmounted.
  */
-static void end_release(struct plane *plane, const struct kernel_map *map, const struct kernel_path *path)
+static void remove_exemption(struct plane *plane, const struct kernel_map *map, const struct kernel_path *path)
 {
 	const struct kernel_session *session = kernel_session_find(plane, path->path.session_id);
 
 	if (session && session->has_port && dm_maps_has_device(plane->kernel_maps, map->map_id, path->device)) {
-		disks_except_unit(plane->disks, &session->port, path->path.lun, false);
+		disks_exempt_lun(plane->disks, &session->port, path->path.lun, false);
 		disks_ignore_writes(plane->disks, path->device);
 	}
 }
@@ -254,10 +254,10 @@ void kernel_map_loaded(struct plane *plane, struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		claim(plane, map, &map->paths[i]);
-		end_release(plane, map, &map->paths[i]);
+		remove_exemption(plane, map, &map->paths[i]);
 	}
-	kernel_others_claim(plane, map);
-	follow_sessions(plane, map);
+	kernel_foreign_disks_claim(plane, map);
+	update_hold_times(plane, map);
 }
 
 /*
@@ -268,20 +268,20 @@ void kernel_map_refused(struct plane *plane, const struct kernel_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		const struct kernel_path *path = &map->paths[i];
-		const struct kernel_session *session = shared_port(plane, path);
+		const struct kernel_session *session = session_if_unclaimed(plane, path);
 
 		if (session && path->listed && path->claimed == 0)
-			disks_claim_unit(plane->disks, &session->port, path->path.lun, false);
+			disks_claim_lun(plane->disks, &session->port, path->path.lun, false);
 	}
 }
 
-void kernel_map_forget(struct plane *plane, struct kernel_map *map)
+void kernel_map_removed(struct plane *plane, struct kernel_map *map)
 {
 	list_remove(&map->node);
-	kernel_others_release(plane, map);
+	kernel_foreign_disks_release(plane, map);
 	for (size_t i = 0; i < map->path_count; i++)
 		unclaim(plane, &map->paths[i]);
-	follow_sessions(plane, map);
+	update_hold_times(plane, map);
 	kernel_map_free(plane, map);
 }
 
@@ -297,7 +297,7 @@ static bool holds_io(struct plane *plane, const struct kernel_map *map)
 	return false;
 }
 
-static int give_table(struct plane *plane, struct kernel_map *map, struct fault *fault)
+static int publish_table(struct plane *plane, struct kernel_map *map, struct fault *fault)
 {
 	struct kernel_table table;
 	struct dm_maps_config config = {
@@ -311,12 +311,12 @@ static int give_table(struct plane *plane, struct kernel_map *map, struct fault 
 		.paths = table.paths,
 		.shared = map->shared,
 	};
-	dev_t others[KERNEL_OTHERS_MAX];
+	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
 	int result;
 
 	list_remove(&map->dirty);
 	for (size_t i = 0; i < map->path_count; i++)
-		look_up(plane, map, &map->paths[i]);
+		update_path_state(plane, map, &map->paths[i]);
 	kernel_table_make(map->paths, map->path_count, wanted_sectors(map), map->size_sectors,
 			  &table);
 	/*
@@ -328,44 +328,44 @@ static int give_table(struct plane *plane, struct kernel_map *map, struct fault 
 	config.size_sectors = table.size_sectors;
 	config.path_count = table.path_count;
 	config.others = others;
-	config.other_count = kernel_others_find(plane, map, others);
+	config.other_count = kernel_foreign_disks_find(plane, map, others);
 	config.holds_io = holds_io(plane, map);
 	result = dm_maps_publish(plane->kernel_maps, &config, fault);
 	if (result < 0)
 		return result;
 	map->size_sectors = table.size_sectors;
-	follow_sessions(plane, map);
+	update_hold_times(plane, map);
 	return 0;
 }
 
-static int give(struct plane *plane, struct kernel_map *map, struct fault *fault)
+static int publish_and_claim(struct plane *plane, struct kernel_map *map, struct fault *fault)
 {
-	const int result = give_table(plane, map, fault);
+	const int result = publish_table(plane, map, fault);
 
 	/* A pre-existing map may already use these disks. */
 	for (size_t i = 0; i < map->path_count; i++)
 		claim(plane, map, &map->paths[i]);
-	kernel_others_claim(plane, map);
+	kernel_foreign_disks_claim(plane, map);
 	return result;
 }
 
-static struct kernel_map *first_unmade(struct plane *plane)
+static struct kernel_map *first_never_created(struct plane *plane)
 {
 	struct kernel_map *map;
 
 	list_for_each(map, &plane->maps, node) {
-		if (map->removing && map->unmade)
+		if (map->removing && map->never_created)
 			return map;
 	}
 	return NULL;
 }
 
 /* Completes the removal of maps that were never created in the kernel. */
-static void tell_unmade(struct plane *plane)
+static void remove_never_created(struct plane *plane)
 {
 	struct kernel_map *map;
 
-	while ((map = first_unmade(plane))) {
+	while ((map = first_never_created(plane))) {
 		const uint32_t map_id = map->map_id;
 
 		discard(plane, map);
@@ -380,15 +380,15 @@ void kernel_maps_publish_dirty(struct plane *plane)
 		struct fault fault = { 0 };
 
 		list_remove(&map->dirty);
-		if (!map->removing && give(plane, map, &fault) < 0)
-			plane->events->map_trouble(plane->owner, map->map_id, &fault);
+		if (!map->removing && publish_and_claim(plane, map, &fault) < 0)
+			plane->events->map_load_error(plane->owner, map->map_id, &fault);
 		if (!list_empty(&plane->dirty_maps) &&
-		    loop_turn_over(sd_event_source_get_event(plane->soon))) {
-			kernel_soon(plane);
+		    time_slice_expired(sd_event_source_get_event(plane->soon))) {
+			kernel_schedule_work(plane);
 			break;
 		}
 	}
-	tell_unmade(plane);
+	remove_never_created(plane);
 }
 
 /* ---- plane_ops ---- */
@@ -426,9 +426,9 @@ int kernel_map_publish(struct plane *plane, const struct plane_map_config *confi
 		map = new_map(plane, config->map_id);
 	if (!map)
 		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
-	result = take_config(plane, map, config, fault);
+	result = copy_config(plane, map, config, fault);
 	if (result == 0)
-		result = give(plane, map, fault);
+		result = publish_and_claim(plane, map, fault);
 	if (result < 0 && map->size_sectors == 0)
 		discard(plane, map);
 	return result;
@@ -441,9 +441,9 @@ void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force)
 	if (!map)
 		return;
 	map->removing = true;
-	map->unmade = map->size_sectors == 0;
-	if (map->unmade) {
-		kernel_soon(plane);
+	map->never_created = map->size_sectors == 0;
+	if (map->never_created) {
+		kernel_schedule_work(plane);
 		return;
 	}
 	dm_maps_remove(plane->kernel_maps, map_id, force);
@@ -455,9 +455,9 @@ void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_
 	dm_maps_expect(plane->kernel_maps, identity, no_path, no_path_timeout_ms);
 }
 
-void kernel_map_give_up(struct plane *plane, const char *identity)
+void kernel_map_abandon(struct plane *plane, const char *identity)
 {
-	dm_maps_give_up(plane->kernel_maps, identity);
+	dm_maps_abandon(plane->kernel_maps, identity);
 }
 
 /** Callback context for kernel_map_found(). */
@@ -496,7 +496,7 @@ bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t 
 	return true;
 }
 
-void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
+void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX])
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
@@ -529,7 +529,7 @@ static bool is_on_failed_session(void *owner, dev_t device)
 	return false;
 }
 
-bool kernel_unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
+bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
 	struct lun_search search = { plane, lun };
@@ -540,13 +540,13 @@ bool kernel_unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 	       dm_maps_stalled(plane->kernel_maps, disk.device, is_on_failed_session, &search);
 }
 
-void kernel_map_look(struct plane *plane, uint32_t map_id)
+void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id)
 {
 	struct kernel_map *map = kernel_map_by_id(plane, map_id);
-	dev_t others[KERNEL_OTHERS_MAX];
+	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
 
-	dm_maps_look(plane->kernel_maps, map_id, others,
-		     map ? kernel_others_find(plane, map, others) : 0);
+	dm_maps_refresh_users(plane->kernel_maps, map_id, others,
+		     map ? kernel_foreign_disks_find(plane, map, others) : 0);
 }
 
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,

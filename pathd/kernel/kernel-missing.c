@@ -87,8 +87,8 @@ static const char *mapper_missing(void)
 	union {
 		struct dm_ioctl list;
 		char bytes[TARGETS_BYTES];
-	} room = { .list = { .version = { DM_VERSION_MAJOR, 0, 0 },
-			     .data_size = sizeof(room),
+	} buffer = { .list = { .version = { DM_VERSION_MAJOR, 0, 0 },
+			     .data_size = sizeof(buffer),
 			     .data_start = sizeof(struct dm_ioctl) } };
 	cleanup(closep) int fd = -1;
 
@@ -99,9 +99,9 @@ static const char *mapper_missing(void)
 	if (fd < 0)
 		return "the kernel has no device-mapper (/dev/mapper/control, module dm_mod)";
 	module_load("dm_multipath", NULL);
-	if (ioctl(fd, DM_LIST_VERSIONS, &room) < 0)
+	if (ioctl(fd, DM_LIST_VERSIONS, &buffer) < 0)
 		return "device-mapper takes no commands from here (CAP_SYS_ADMIN)";
-	if (!has_target(&room.list, "multipath"))
+	if (!has_target(&buffer.list, "multipath"))
 		return "device-mapper has no multipath target (module dm_multipath)";
 	load_selectors();
 	return NULL;

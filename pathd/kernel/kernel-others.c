@@ -7,7 +7,7 @@
 
 #include "dm/holder.h"
 
-static bool is_other(void *owner, dev_t device)
+static bool is_foreign(void *owner, dev_t device)
 {
 	const struct kernel_map *map = owner;
 
@@ -25,38 +25,38 @@ static dev_t any_device(const struct kernel_map *map)
 	return 0;
 }
 
-static size_t find_others(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_OTHERS_MAX])
+static size_t find_foreign(struct plane *plane, struct kernel_map *map,
+			  dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
 	const dev_t device = any_device(map);
 	size_t count;
 
 	if (device == 0)
 		return 0;
-	count = disks_of_unit(plane->disks, device, is_other, map, others, KERNEL_OTHERS_MAX);
+	count = disks_of_lun(plane->disks, device, is_foreign, map, others, KERNEL_FOREIGN_DISKS_MAX);
 	map->other = count > 0 ? others[0] : 0;
 	return count;
 }
 
-size_t kernel_others_find(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_OTHERS_MAX])
+size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
+			  dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
-	return map->shared ? 0 : find_others(plane, map, others);
+	return map->shared ? 0 : find_foreign(plane, map, others);
 }
 
 /* Finds the foreign disks even if the map no longer has any paths. */
-static size_t find_marked(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_OTHERS_MAX])
+static size_t find_claimable(struct plane *plane, struct kernel_map *map,
+			  dev_t others[KERNEL_FOREIGN_DISKS_MAX])
 {
 	if (map->mark[0])
-		return disks_of_mark(plane->disks, map->mark, is_other, map, others,
-				     KERNEL_OTHERS_MAX);
+		return disks_of_mark(plane->disks, map->mark, is_foreign, map, others,
+				     KERNEL_FOREIGN_DISKS_MAX);
 	if (any_device(map) != 0)
-		return find_others(plane, map, others);
+		return find_foreign(plane, map, others);
 	others[0] = map->other;
 	return map->other == 0 ? 0
-			       : 1 + disks_of_unit(plane->disks, map->other, is_other, map,
-						   others + 1, KERNEL_OTHERS_MAX - 1);
+			       : 1 + disks_of_lun(plane->disks, map->other, is_foreign, map,
+						   others + 1, KERNEL_FOREIGN_DISKS_MAX - 1);
 }
 
 static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)
@@ -71,10 +71,10 @@ static bool is_claimed_whole(struct plane *plane, const struct disk_port *port)
  * marker. Otherwise udev only has to apply its rules again. A disk of a pathd session that is not a
  * path yet, as after every restart, is already covered by its port's claim.
  */
-static void claim_others(struct plane *plane, struct kernel_map *map, bool claimed)
+static void claim_foreign(struct plane *plane, struct kernel_map *map, bool claimed)
 {
-	dev_t others[KERNEL_OTHERS_MAX];
-	const size_t count = find_marked(plane, map, others);
+	dev_t others[KERNEL_FOREIGN_DISKS_MAX];
+	const size_t count = find_claimable(plane, map, others);
 	struct disk disk;
 
 	for (size_t i = 0; i < count; i++) {
@@ -84,34 +84,34 @@ static void claim_others(struct plane *plane, struct kernel_map *map, bool claim
 			continue;
 		/* A disk that was added while the map existed also has a separate marker. */
 		if (known && (!claimed || !map->mark[0]))
-			disks_claim_unit(plane->disks, &disk.port, disk.lun, claimed);
+			disks_claim_lun(plane->disks, &disk.port, disk.lun, claimed);
 		if (map->mark[0])
-			disks_show_again(plane->disks, others[i]);
+			disks_retrigger_udev(plane->disks, others[i]);
 	}
 }
 
-void kernel_others_claim(struct plane *plane, struct kernel_map *map)
+void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map)
 {
 	const dev_t device = any_device(map);
 
 	if (map->shared)
-		kernel_others_release(plane, map);
+		kernel_foreign_disks_release(plane, map);
 	if (map->shared || map->marked || device == 0 ||
 	    !dm_maps_has_device(plane->kernel_maps, map->map_id, device))
 		return;
 	map->marked = true;
 	disks_claim_identity(plane->disks, device, map->mark);
-	claim_others(plane, map, true);
+	claim_foreign(plane, map, true);
 }
 
-void kernel_others_release(struct plane *plane, struct kernel_map *map)
+void kernel_foreign_disks_release(struct plane *plane, struct kernel_map *map)
 {
 	if (!map->marked)
 		return;
 	map->marked = false;
 	if (map->mark[0])
 		disks_release_identity(plane->disks, map->mark);
-	claim_others(plane, map, false);
+	claim_foreign(plane, map, false);
 }
 
 static bool is_shared(const struct plane *plane, dev_t device)
@@ -119,25 +119,25 @@ static bool is_shared(const struct plane *plane, dev_t device)
 	struct kernel_map *map;
 
 	list_for_each(map, &plane->maps, node)
-		if (map->shared && !is_other(map, device))
+		if (map->shared && !is_foreign(map, device))
 			return true;
 	return false;
 }
 
-static bool is_kept(void *owner, dev_t device)
+static bool is_in_exclusive_map(void *owner, dev_t device)
 {
 	const struct plane *plane = owner;
 
 	return dm_maps_use_device(plane->kernel_maps, device) && !is_shared(plane, device);
 }
 
-void kernel_others_come(struct plane *plane, const struct disk *disk)
+void kernel_on_foreign_disk(struct plane *plane, const struct disk *disk)
 {
 	dev_t path;
 
 	if (disk->device != 0 &&
-	    disks_of_unit(plane->disks, disk->device, is_kept, plane, &path, 1) > 0)
-		disks_claim_unit(plane->disks, &disk->port, disk->lun, true);
+	    disks_of_lun(plane->disks, disk->device, is_in_exclusive_map, plane, &path, 1) > 0)
+		disks_claim_lun(plane->disks, &disk->port, disk->lun, true);
 }
 
 static bool is_any(void *owner, dev_t device)
@@ -147,18 +147,18 @@ static bool is_any(void *owner, dev_t device)
 
 static bool is_used(void *owner, dev_t device)
 {
-	char who[FAULT_TEXT_MAX];
+	char holder[FAULT_TEXT_MAX];
 
-	return holder_find(device, who, sizeof(who));
+	return holder_find(device, holder, sizeof(holder));
 }
 
 /*
  * A disk that is in use does not get a map. Do not claim it, because its other partitions would
  * become unusable.
  */
-void kernel_unit_expect(struct plane *plane, const char *identity, bool expected)
+void kernel_lun_expect(struct plane *plane, const char *identity, bool expected)
 {
-	dev_t disks[KERNEL_OTHERS_MAX];
+	dev_t disks[KERNEL_FOREIGN_DISKS_MAX];
 	char mark[DISK_MARK_SIZE];
 	size_t count;
 
@@ -170,7 +170,7 @@ void kernel_unit_expect(struct plane *plane, const char *identity, bool expected
 		return;
 	}
 	disks_release_identity(plane->disks, mark);
-	count = disks_of_mark(plane->disks, mark, is_any, NULL, disks, KERNEL_OTHERS_MAX);
+	count = disks_of_mark(plane->disks, mark, is_any, NULL, disks, KERNEL_FOREIGN_DISKS_MAX);
 	for (size_t i = 0; i < count; i++)
-		disks_show_again(plane->disks, disks[i]);
+		disks_retrigger_udev(plane->disks, disks[i]);
 }

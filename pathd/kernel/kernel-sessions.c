@@ -43,7 +43,7 @@ struct kernel_session *kernel_session_get(struct plane *plane, uint32_t session_
 		return NULL;
 	session->session_id = session_id;
 	session->last_waiting = &session->first_waiting;
-	list_init(&session->in_crowd);
+	list_init(&session->burst_node);
 	list_append(&plane->session_list, &session->node);
 	plane->sessions[session_id] = session;
 	return session;
@@ -53,7 +53,7 @@ void kernel_session_free(struct plane *plane, struct kernel_session *session)
 {
 	plane->sessions[session->session_id] = NULL;
 	list_remove(&session->node);
-	list_remove(&session->in_crowd);
+	list_remove(&session->burst_node);
 	free(session);
 }
 
@@ -66,14 +66,14 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 		disks_claim(plane->disks, &session->port, false);
 	session->claimed = false;
 	session->has_port = false;
-	session->hold_told = false;
+	session->hold_set = false;
 	session->mapped = false;
 	session->holds = false;
 	session->plain = (struct kernel_plain_disks){ 0 };
-	kernel_leave_soon(plane);
+	kernel_teardown_schedule(plane);
 }
 
-static bool is_held(struct plane *plane, const struct disk_port *port)
+static bool has_direct_user(struct plane *plane, const struct disk_port *port)
 {
 	const size_t count = disks_luns(plane->disks, port, NULL, 0);
 	cleanup(freep) uint64_t *luns = calloc(count + 1, sizeof(*luns));
@@ -100,7 +100,7 @@ void kernel_session_set_port(struct plane *plane, struct kernel_session *session
 	kernel_session_drop_port(plane, session);
 	session->port = *port;
 	session->has_port = true;
-	if (session->kind == PLANE_FOUND_ISCSI && !is_held(plane, port)) {
+	if (session->kind == PLANE_FOUND_ISCSI && !has_direct_user(plane, port)) {
 		disks_claim(plane->disks, port, true);
 		session->claimed = true;
 	}
@@ -112,7 +112,7 @@ static uint32_t whole_seconds(uint64_t ms)
 }
 
 /* Error handling gets time for an abort and, if allowed, for a LUN reset. */
-void kernel_session_keep_limits(struct kernel_session *session,
+void kernel_session_set_timeouts(struct kernel_session *session,
 				const struct plane_session_timers *timers, bool lun_reset)
 {
 	session->lun_reset = lun_reset;
@@ -120,7 +120,7 @@ void kernel_session_keep_limits(struct kernel_session *session,
 	session->recover_s = whole_seconds((uint64_t)timers->abort_timeout_ms * (1 + lun_reset));
 }
 
-static void tell_limits(struct plane *plane, const struct kernel_session *session)
+static void apply_timeouts(struct plane *plane, const struct kernel_session *session)
 {
 	if (session->kind == PLANE_FOUND_ISCSI && session->has_port)
 		disks_timeouts(plane->disks, &session->port, session->command_s,
@@ -133,9 +133,9 @@ void kernel_session_up(struct plane *plane, struct kernel_session *session)
 {
 	session->state = KERNEL_SESSION_UP;
 	session->plain.wait_until_ms = 0;
-	tell_limits(plane, session);
-	kernel_session_widen(plane, session);
-	disks_revive(plane->disks, &session->port);
+	apply_timeouts(plane, session);
+	kernel_session_unthrottle(plane, session);
+	disks_set_online(plane->disks, &session->port);
 	kernel_commands_release(plane, session);
 	kernel_maps_touch_session(plane, session->session_id);
 }
@@ -146,11 +146,11 @@ void kernel_session_down(struct plane *plane, struct kernel_session *session,
 	const uint32_t session_id = session->session_id;
 
 	session->state = KERNEL_SESSION_DOWN;
-	list_remove(&session->in_crowd);
+	list_remove(&session->burst_node);
 	kernel_maps_fail_session(plane, session_id);
 	kernel_hold_begin(plane, session, session->hold_s);
 	kernel_commands_release(plane, session);
-	kernel_leave_now(plane, session_id);
+	kernel_teardown_on_down(plane, session_id);
 	plane->events->session_down(plane->owner, session_id, session->nexus, reason, fault);
 }
 
@@ -161,12 +161,12 @@ static void on_attached(void *owner, uint32_t session_id, uint32_t nexus, uint32
 	const struct disk_port port = { .host = host };
 	bool is_new;
 
-	if (!session || session->state != KERNEL_SESSION_COMING || session->nexus != nexus)
+	if (!session || session->state != KERNEL_SESSION_STARTING || session->nexus != nexus)
 		return;
 	is_new = !session->has_port;
 	kernel_session_set_port(plane, session, &port);
 	if (is_new)
-		kernel_crowd_come(plane, session);
+		kernel_login_burst_add(plane, session);
 	else
 		kernel_session_up(plane, session);
 }
@@ -210,7 +210,7 @@ static void on_gone(void *owner, uint32_t session_id)
 	kernel_session_down(plane, session, PLANE_DOWN_RESET, &fault);
 }
 
-static void on_not_held(void *owner, uint32_t session_id, const struct fault *fault)
+static void on_hold_failed(void *owner, uint32_t session_id, const struct fault *fault)
 {
 	const struct kernel_session *session = kernel_session_find(owner, session_id);
 
@@ -223,7 +223,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.down = on_down,
 	.async = on_async,
 	.gone = on_gone,
-	.not_held = on_not_held,
+	.not_held = on_hold_failed,
 };
 
 /* ---- plane_ops ---- */
@@ -250,12 +250,12 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 		return result;
 	}
 	session->kind = PLANE_FOUND_ISCSI;
-	session->state = KERNEL_SESSION_COMING;
+	session->state = KERNEL_SESSION_STARTING;
 	session->nexus = config->nexus;
 	session->target = config->target;
 	session->crowded = config->crowded;
 	session->depth = MIN_OF(config->slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);
-	kernel_session_keep_limits(session, &config->timers, config->lun_reset);
+	kernel_session_set_timeouts(session, &config->timers, config->lun_reset);
 	session->unwanted = false;
 	session->ending = false;
 	return 0;
@@ -268,8 +268,8 @@ void kernel_session_retime(struct plane *plane, uint32_t session_id,
 
 	if (!session || session->kind != PLANE_FOUND_ISCSI)
 		return;
-	kernel_session_keep_limits(session, timers, session->lun_reset);
-	tell_limits(plane, session);
+	kernel_session_set_timeouts(session, timers, session->lun_reset);
+	apply_timeouts(plane, session);
 	netlink_sessions_retime(plane->kernel_sessions, session_id, timers);
 }
 

@@ -2,7 +2,7 @@
 /* Selects the paths and the size for a map's device-mapper table. */
 #include "kernel-table.h"
 
-static bool may_carry(const struct kernel_path *path)
+static bool can_handle_io(const struct kernel_path *path)
 {
 	return path->device != 0 && path->path.usable && path->admitted;
 }
@@ -15,7 +15,7 @@ static bool all_agree(const struct kernel_path *paths, size_t count, uint64_t se
 		/*
 		 * A standby port may reject READ CAPACITY. Its disk is not included in the table.
 		 */
-		if (!may_carry(&paths[i]) || paths[i].size_sectors == 0)
+		if (!can_handle_io(&paths[i]) || paths[i].size_sectors == 0)
 			continue;
 		usable++;
 		if (paths[i].size_sectors != sectors)
@@ -33,7 +33,7 @@ static uint64_t choose_size(const struct kernel_path *paths, size_t count, uint6
 }
 
 /* A device that has already shrunk stays in the table until the map shrinks too. */
-static bool has_place(const struct kernel_path *path, uint64_t size, bool changing)
+static bool fits_table(const struct kernel_path *path, uint64_t size, bool changing)
 {
 	return path->device != 0 && !path->path.mismatched &&
 	       (path->size_sectors >= size || (changing && path->listed));
@@ -44,17 +44,17 @@ static bool has_place(const struct kernel_path *path, uint64_t size, bool changi
  * unusable ones are failed only afterwards. With reservations, I/O that is sent on such a path in
  * between fails, so is_excluded() omits these paths from a load.
  */
-static bool comes_in(const struct kernel_path *paths, size_t count, uint64_t size)
+static bool adds_path(const struct kernel_path *paths, size_t count, uint64_t size)
 {
 	for (size_t i = 0; i < count; i++)
-		if (!paths[i].listed && may_carry(&paths[i]) && paths[i].size_sectors >= size)
+		if (!paths[i].listed && can_handle_io(&paths[i]) && paths[i].size_sectors >= size)
 			return true;
 	return false;
 }
 
-static bool is_kept_out(const struct kernel_path *path, bool loads)
+static bool is_excluded(const struct kernel_path *path, bool loads)
 {
-	return path->guarded && !may_carry(path) && (loads || !path->listed);
+	return path->guarded && !can_handle_io(path) && (loads || !path->listed);
 }
 
 void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_sectors,
@@ -62,16 +62,16 @@ void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_
 {
 	const uint64_t size = choose_size(paths, count, wanted_sectors, present_sectors);
 	const bool changing = size != wanted_sectors;
-	const bool loads = comes_in(paths, count, size);
+	const bool loads = adds_path(paths, count, size);
 
 	out->size_sectors = size;
 	out->path_count = 0;
 	for (size_t i = 0; i < count; i++) {
 		struct kernel_path *path = &paths[i];
 
-		path->listed = size != 0 && has_place(path, size, changing) &&
-			       !is_kept_out(path, loads);
-		path->usable = path->listed && may_carry(path);
+		path->listed = size != 0 && fits_table(path, size, changing) &&
+			       !is_excluded(path, loads);
+		path->usable = path->listed && can_handle_io(path);
 		if (!path->listed)
 			continue;
 		out->paths[out->path_count++] = (struct dm_maps_path){
@@ -87,7 +87,7 @@ void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_
 	}
 }
 
-bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus)
+bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus)
 {
 	if (path->device == 0 || !path->reachable || path->size_sectors == wanted_sectors)
 		return false;
@@ -95,12 +95,12 @@ bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uin
 	 * Rescan after each new admission too, because a standby port may not have reported the
 	 * size.
 	 */
-	if (path->asked_nexus == nexus && path->asked_sectors == wanted_sectors &&
-	    path->asked_admission == path->path.admission)
+	if (path->rescan_nexus == nexus && path->rescan_sectors == wanted_sectors &&
+	    path->rescan_admission == path->path.admission)
 		return false;
-	path->asked_nexus = nexus;
-	path->asked_sectors = wanted_sectors;
-	path->asked_admission = path->path.admission;
+	path->rescan_nexus = nexus;
+	path->rescan_sectors = wanted_sectors;
+	path->rescan_admission = path->path.admission;
 	return true;
 }
 
@@ -110,7 +110,7 @@ bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only)
 		path->maybe_read_only = true;
 		return false;
 	}
-	if (!path->maybe_read_only || !may_carry(path))
+	if (!path->maybe_read_only || !can_handle_io(path))
 		return false;
 	path->maybe_read_only = false;
 	return true;
@@ -118,7 +118,7 @@ bool kernel_path_became_writable(struct kernel_path *path, bool map_read_only)
 
 bool kernel_path_has_switched(struct kernel_path *path)
 {
-	if (!path->switching || !may_carry(path) || path->path.admission == path->switch_admission)
+	if (!path->switching || !can_handle_io(path) || path->path.admission == path->switch_admission)
 		return false;
 	path->switching = false;
 	return true;

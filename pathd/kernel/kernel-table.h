@@ -21,7 +21,7 @@ struct kernel_map;
 
 /** A published path, the current state of its device, and its state in the last table. */
 struct kernel_path {
-	struct hash_node by_unit; /* in plane->paths_by_session_lun */
+	struct hash_node lun_node; /* in plane->paths_by_session_lun */
 	struct kernel_map *map;
 	struct plane_path path;
 	/* current state */
@@ -39,9 +39,9 @@ struct kernel_path {
 	dev_t claimed; /* 0: none */
 	struct disk_port claimed_port;
 	/* rescan state */
-	uint64_t asked_sectors; /* the expected size at the last size rescan */
-	uint32_t asked_nexus;   /* the nexus at that time; 0: no rescan yet */
-	uint32_t asked_admission;
+	uint64_t rescan_sectors; /* the expected size at the last size rescan */
+	uint32_t rescan_nexus;   /* the nexus at that time; 0: no rescan yet */
+	uint32_t rescan_admission;
 	bool maybe_read_only;      /* the sd driver may have cached that it is write-protected */
 	bool switching;            /* a switch to its port group was requested */
 	uint32_t switch_admission; /* ->path.admission at that time */
@@ -68,7 +68,7 @@ void kernel_table_make(struct kernel_path *paths, size_t count, uint64_t wanted_
  * Returns true if the kernel must read the device's size again, but only once for each combination
  * of size, nexus and admission number.
  */
-bool kernel_path_ask_size(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus);
+bool kernel_path_needs_rescan(struct kernel_path *path, uint64_t wanted_sectors, uint32_t nexus);
 
 /**
  * Returns true once when a disk that may have been write-protected is needed for writing. The disk

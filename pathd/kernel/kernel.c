@@ -13,18 +13,18 @@
 #include "manager/timer.h"
 #include "state/turn.h"
 
-void kernel_soon(struct plane *plane)
+void kernel_schedule_work(struct plane *plane)
 {
 	sd_event_source_set_enabled(plane->soon, SD_EVENT_ONESHOT);
 }
 
-static int on_soon(sd_event_source *source, int fd, uint32_t events, void *owner)
+static int on_deferred_work(sd_event_source *source, int fd, uint32_t events, void *owner)
 {
 	struct plane *plane = owner;
 
-	kernel_doubts_begin(plane);
+	kernel_revalidate_due(plane);
 	kernel_maps_publish_dirty(plane);
-	kernel_commands_answer(plane);
+	kernel_complete_rejected(plane);
 	return 0;
 }
 
@@ -35,7 +35,7 @@ static void free_plane(struct plane *plane)
 	if (!plane)
 		return;
 	list_for_each(session, &plane->session_list, node)
-		kernel_session_widen(plane, session);
+		kernel_session_unthrottle(plane, session);
 	netlink_sessions_close(plane->kernel_sessions);
 	disks_close(plane->disks);
 	dm_maps_close(plane->kernel_maps);
@@ -45,11 +45,11 @@ static void free_plane(struct plane *plane)
 	sd_event_source_disable_unref(plane->plain_poll);
 	sd_event_source_disable_unref(plane->crowd.timer);
 	sd_event_source_disable_unref(plane->calm);
-	kernel_leave_free(plane);
+	kernel_teardown_free(plane);
 	while (!list_empty(&plane->maps))
 		kernel_map_free(plane, list_first(&plane->maps, struct kernel_map, node));
 	hash_clear(&plane->maps_by_id);
-	hash_clear(&plane->paths_by_unit);
+	hash_clear(&plane->paths_by_session_lun);
 	while (!list_empty(&plane->session_list))
 		kernel_session_free(plane, list_first(&plane->session_list, struct kernel_session,
 						      node));
@@ -65,17 +65,17 @@ static void free_planep(struct plane **plane)
 
 static int add_sources(struct plane *plane, sd_event *event, struct fault *fault)
 {
-	int result = loop_add_work(event, &plane->soon, on_soon, plane);
+	int result = loop_add_work(event, &plane->soon, on_deferred_work, plane);
 
 	if (result >= 0)
 		result = sd_event_add_time(event, &plane->leave, CLOCK_MONOTONIC, 0, 0,
-					   kernel_leave_on_timer, plane);
+					   kernel_teardown_on_timer, plane);
 	if (result >= 0)
 		result = sd_event_source_set_enabled(plane->leave, SD_EVENT_OFF);
 	if (result >= 0)
-		result = timer_new(event, kernel_crowd_on_timer, plane, &plane->crowd.timer, NULL);
+		result = timer_new(event, kernel_login_burst_on_timer, plane, &plane->crowd.timer, NULL);
 	if (result >= 0)
-		result = timer_new(event, kernel_doubt_on_timer, plane, &plane->calm, NULL);
+		result = timer_new(event, kernel_revalidate_on_timer, plane, &plane->calm, NULL);
 	if (result >= 0)
 		result = timer_new(event, kernel_hold_on_timer, plane, &plane->hold, NULL);
 	if (result >= 0)
@@ -86,13 +86,13 @@ static int add_sources(struct plane *plane, sd_event *event, struct fault *fault
 }
 
 /* Two daemons that manage the same map would undo each other's changes. */
-static int look_for_others(struct plane *plane, const struct plane_config *config,
+static int check_other_daemons(struct plane *plane, const struct plane_config *config,
 			   struct fault *fault)
 {
 	struct conflict conflict;
 	const char *warning;
 
-	conflict_look("", &conflict);
+	conflict_detect("", &conflict);
 	plane->skip_foreign = conflict.iscsid == CONFLICT_RUNS;
 	if (conflict_refuse(&conflict, config->beside_multipathd, fault) < 0)
 		return fault->code;
@@ -105,25 +105,25 @@ static int look_for_others(struct plane *plane, const struct plane_config *confi
 static int kernel_open(const struct plane_config *config, struct plane **out, struct fault *fault)
 {
 	cleanup(free_planep) struct plane *plane = calloc(1, sizeof(*plane));
-	struct fault lack = { 0 };
+	struct fault read_limit = { 0 };
 
 	if (!plane)
 		return fault_set(fault, -ENOMEM, "no memory for the kernel plane");
 	plane->events = config->events;
 	plane->owner = config->owner;
 	plane->all_transports = config->all_transports;
-	plane->last_refused = &plane->first_refused;
+	plane->last_rejected = &plane->first_rejected;
 	list_init(&plane->session_list);
 	list_init(&plane->maps);
 	list_init(&plane->dirty_maps);
 	hash_init(&plane->maps_by_id);
-	hash_init(&plane->paths_by_unit);
-	list_init(&plane->departures);
+	hash_init(&plane->paths_by_session_lun);
+	list_init(&plane->teardowns);
 	list_init(&plane->crowd.sessions);
 	plane->sessions = calloc(PLANE_SESSIONS_MAX, sizeof(struct kernel_session *));
 	if (!plane->sessions)
 		return fault_set(fault, -ENOMEM, "no memory for the kernel plane");
-	if (look_for_others(plane, config, fault) < 0 ||
+	if (check_other_daemons(plane, config, fault) < 0 ||
 	    add_sources(plane, config->event, fault) < 0 ||
 	    dm_maps_open(config->event, config->beside_multipathd ? "pathd-" : "mpath-",
 			 &kernel_maps_events, plane, &plane->kernel_maps, fault) < 0 ||
@@ -132,8 +132,8 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	    netlink_sessions_open(config->event, &kernel_sessions_events, plane,
 				  &plane->kernel_sessions, fault) < 0)
 		return fault->code;
-	if (disks_lack_reads(plane->disks, &lack))
-		log_line(LOG_LEVEL_WARNING, "%s", lack.text);
+	if (disks_test_reads_limited(plane->disks, &read_limit))
+		log_line(LOG_LEVEL_WARNING, "%s", read_limit.text);
 	*out = take(plane);
 	return 0;
 }
@@ -142,7 +142,7 @@ const struct plane_ops plane_kernel = {
 	.name = "kernel",
 	.sends_from_memory = true,
 	.knows_limits = true,
-	.holds_lost_ms = KERNEL_HOLD_MAX_MS,
+	.holds_unacked_ms = KERNEL_HOLD_MAX_MS,
 	.map_ready_ms = 10000,
 	.open = kernel_open,
 	.close = free_plane,
@@ -150,26 +150,26 @@ const struct plane_ops plane_kernel = {
 	.session_retime = kernel_session_retime,
 	.session_logout = kernel_session_logout,
 	.session_drop = kernel_session_drop,
-	.session_proven = kernel_session_proven,
+	.session_drained = kernel_session_drained,
 	.session_barrier = kernel_session_barrier,
-	.session_doubt = kernel_session_doubt,
-	.session_lost = kernel_session_lost,
+	.session_revalidate = kernel_session_revalidate,
+	.session_unacked_luns = kernel_session_unacked_luns,
 	.execute = kernel_execute,
 	.map_publish = kernel_map_publish,
 	.map_remove = kernel_map_remove,
 	.session_stats = kernel_session_stats,
 	.path_stats = kernel_path_stats,
 	.map_stats = kernel_map_stats,
-	.session_forget = kernel_session_forget,
+	.session_discard = kernel_session_discard,
 	.found = kernel_found,
 	.map_expect = kernel_map_expect,
-	.unit_expect = kernel_unit_expect,
+	.lun_expect = kernel_lun_expect,
 	.map_found = kernel_map_found,
 	.map_found_table = kernel_map_found_table,
-	.unit_map = kernel_unit_map,
-	.unit_stalled = kernel_unit_stalled,
-	.map_give_up = kernel_map_give_up,
-	.map_look = kernel_map_look,
+	.lun_map_wwid = kernel_lun_map_wwid,
+	.unit_stalled = kernel_lun_stalled,
+	.map_abandon = kernel_map_abandon,
+	.map_refresh_clients = kernel_map_refresh_clients,
 	.check_disks = kernel_check_disks,
 	.nexus_adopt = kernel_nexus_adopt,
 	.adoption_end = kernel_adoption_end,
@@ -177,14 +177,14 @@ const struct plane_ops plane_kernel = {
 	.login_send = kernel_login_send,
 	.login_close = kernel_login_close,
 	.nexus_luns = kernel_nexus_luns,
-	.unit_forget = kernel_unit_forget,
-	.unit_forget_unused = kernel_unit_forget_unused,
-	.unit_release = kernel_unit_release,
-	.unit_gone = kernel_unit_gone,
+	.lun_delete = kernel_lun_delete,
+	.lun_delete_unused = kernel_lun_delete_unused,
+	.lun_release = kernel_lun_release,
+	.lun_is_gone = kernel_lun_is_gone,
 	.session_device = kernel_session_device,
 	.session_sid = kernel_session_sid,
-	.unit_device = kernel_unit_device,
-	.unit_identity = kernel_unit_identity,
+	.lun_device_name = kernel_lun_device_name,
+	.lun_udev_serial = kernel_lun_udev_serial,
 	.map_device = kernel_map_device,
 	.map_ready = kernel_map_ready,
 };

@@ -25,18 +25,18 @@ struct dsm_rule;
 #define KERNEL_BARRIERS_MAX 32 /* maximum of concurrent barriers; see sessions/barrier.c */
 /* by then, held I/O has used up the kernel's retries; see kernel-hold.c */
 #define KERNEL_HOLD_MAX_MS 230000
-#define KERNEL_OTHERS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */
+#define KERNEL_FOREIGN_DISKS_MAX 64 /* our limit: disks of a LUN that are not paths of its map */
 
 /** An outstanding barrier (ORDERED read) on a LUN that has unacknowledged writes. */
 struct kernel_barrier {
 	uint64_t lun;
 	uint64_t late_ms; /* when to throttle the LUN if the barrier is still outstanding */
-	bool narrows;     /* the LUN's queue depth is now 1 on each path */
+	bool throttling;     /* the LUN's queue depth is now 1 on each path */
 };
 
 enum kernel_session_state {
 	KERNEL_SESSION_DOWN,
-	KERNEL_SESSION_COMING, /* attached; commands wait until the kernel's queue runs */
+	KERNEL_SESSION_STARTING, /* attached; commands wait until the kernel's queue runs */
 	KERNEL_SESSION_UP,
 };
 
@@ -49,14 +49,14 @@ struct kernel_plain_disks {
 
 struct kernel_session {
 	struct list node;     /* in plane->session_list */
-	struct list in_crowd; /* in plane->crowd.sessions, or unlinked */
+	struct list burst_node; /* in plane->crowd.sessions, or unlinked */
 	uint32_t session_id;
 	enum plane_found_kind kind;
 	enum kernel_session_state state;
 	uint32_t nexus;  /* of the last attach */
 	uint32_t target; /* sessions of one target are revalidated together; 0: this one alone */
-	uint64_t calm_ms; /* earliest time of the target's next revalidation */
-	bool doubt_due;  /* a revalidation is needed */
+	uint64_t next_revalidate_ms; /* earliest time of the target's next revalidation */
+	bool revalidate_due;  /* a revalidation is needed */
 	bool crowded;   /* it logged in during a login burst */
 	bool has_port;
 	bool claimed;
@@ -69,7 +69,7 @@ struct kernel_session {
 	uint32_t recover_s;    /* time limit for the kernel's error handling after a timeout */
 	bool mapped;           /* a loaded table uses one of its disks */
 	uint32_t hold_s;       /* last value set; valid with hold_set */
-	bool hold_told;
+	bool hold_set;
 	struct kernel_plain_disks plain;
 	bool holds;            /* the kernel is holding its I/O until the write drain completes */
 	uint64_t held_until_ms; /* when the hold expires unless it is extended */
@@ -78,8 +78,8 @@ struct kernel_session {
 	size_t barrier_count;
 	bool narrow; /* its disks may have queue depth 1, for another session's barrier */
 	uint32_t depth;         /* the normal queue depth */
-	size_t lost_count;     /* LUNs that may have unacknowledged writes */
-	uint64_t lost[PLANE_LOST_MAX]; /* the first PLANE_UNACKED_LUNS_MAX of them */
+	size_t unacked_count;     /* LUNs that may have unacknowledged writes */
+	uint64_t lost[PLANE_UNACKED_LUNS_MAX]; /* the first PLANE_UNACKED_LUNS_MAX of them */
 	struct plane_command *first_waiting; /* commands that wait for the queue to run */
 	struct plane_command **last_waiting;
 };
@@ -91,14 +91,14 @@ struct kernel_map {
 	struct hash_node by_id;
 	uint32_t map_id;
 	bool removing; /* until dm/ reports the result of the removal */
-	bool unmade;   /* removing, and never created: freed in the next iteration */
+	bool never_created;   /* removing, and never created: freed in the next iteration */
 	bool refused;  /* a failure to create it has been reported to the manager */
 	bool marked;   /* all disks of the LUN are claimed through udev rules */
 	char mark[DISK_MARK_SIZE]; /* claim marker for its WWID; "": one marker per disk */
 	dev_t other; /* one of the LUN's other disks, remembered while the map has paths; 0: none */
 	char *name;
 	char *identity;
-	struct plane_unit unit;
+	struct plane_lun unit;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -119,7 +119,7 @@ struct kernel_found {
 };
 
 /** New sessions that wait for the end of a login burst; see kernel-crowd.c. */
-struct kernel_crowd {
+struct kernel_login_burst {
 	struct list sessions;
 	uint64_t end_ms; /* deadline for that wait */
 	sd_event_source *timer;
@@ -132,7 +132,7 @@ struct plane {
 	sd_event_source *leave; /* timer for pending teardowns */
 	sd_event_source *hold; /* timer for the held I/O of failed sessions */
 	sd_event_source *plain_poll; /* checks which disks are in use without a map */
-	struct kernel_crowd crowd;
+	struct kernel_login_burst crowd;
 	struct netlink_sessions *kernel_sessions;
 	struct disks *disks;
 	struct dm_maps *kernel_maps;
@@ -145,17 +145,17 @@ struct plane {
 	struct list maps;
 	struct list dirty_maps;
 	struct hash maps_by_id;
-	struct hash paths_by_unit;
-	struct list departures;
-	struct plane_command *first_refused;
-	struct plane_command **last_refused;
+	struct hash paths_by_session_lun;
+	struct list teardowns;
+	struct plane_command *first_rejected;
+	struct plane_command **last_rejected;
 	struct kernel_found *found;
 	size_t found_count;
 };
 
 /* kernel.c */
 /** Schedules the deferred work for the next event loop iteration. */
-void kernel_soon(struct plane *plane);
+void kernel_schedule_work(struct plane *plane);
 
 /* kernel-sessions.c */
 struct kernel_session *kernel_session_find(struct plane *plane, uint32_t session_id);
@@ -167,7 +167,7 @@ void kernel_session_set_port(struct plane *plane, struct kernel_session *session
 			     const struct disk_port *port);
 void kernel_session_drop_port(struct plane *plane, struct kernel_session *session);
 /** Stores the timeouts for the session's disks. They are applied once it has a port. */
-void kernel_session_keep_limits(struct kernel_session *session,
+void kernel_session_set_timeouts(struct kernel_session *session,
 				const struct plane_session_timers *timers, bool lun_reset);
 /** Marks the session as up when its queue runs, so that commands and I/O can be sent. */
 void kernel_session_up(struct plane *plane, struct kernel_session *session);
@@ -193,27 +193,27 @@ extern const struct netlink_sessions_events kernel_sessions_events;
 void kernel_execute(struct plane *plane, struct plane_command *command);
 /** Sends the commands that waited for the session, or rejects them if it is not up. */
 void kernel_commands_release(struct plane *plane, struct kernel_session *session);
-void kernel_commands_answer(struct plane *plane);
+void kernel_complete_rejected(struct plane *plane);
 
 /* kernel-crowd.c */
 /**
  * Called when a new kernel session's queue runs. Marks the session as up, either now or at the end
  * of the login burst.
  */
-void kernel_crowd_come(struct plane *plane, struct kernel_session *session);
-int kernel_crowd_on_timer(sd_event_source *source, uint64_t usec, void *owner);
+void kernel_login_burst_add(struct plane *plane, struct kernel_session *session);
+int kernel_login_burst_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-doubt.c */
 /**
  * Handles a unit attention that the kernel reported. Starts a revalidation if LUN numbers may now
  * refer to different logical units.
  */
-void kernel_doubt_hear(struct plane *plane, struct kernel_session *session, uint64_t lun,
+void kernel_on_unit_attention(struct plane *plane, struct kernel_session *session, uint64_t lun,
 		       uint8_t asc, uint8_t ascq);
-void kernel_session_doubt(struct plane *plane, uint32_t session_id);
+void kernel_session_revalidate(struct plane *plane, uint32_t session_id);
 /** Starts the revalidations that are due. */
-void kernel_doubts_begin(struct plane *plane);
-int kernel_doubt_on_timer(sd_event_source *source, uint64_t usec, void *owner);
+void kernel_revalidate_due(struct plane *plane);
+int kernel_revalidate_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-hold.c: the I/O of failed sessions */
 /**
@@ -221,7 +221,7 @@ int kernel_doubt_on_timer(sd_event_source *source, uint64_t usec, void *owner);
  * depending on whether maps use its disks.
  * @listed: a published map lists one of its LUNs
  */
-void kernel_session_follow_maps(struct plane *plane, struct kernel_session *session, bool listed);
+void kernel_session_update_hold(struct plane *plane, struct kernel_session *session, bool listed);
 /** Set recovery_tmo: short if only maps use the session, otherwise long. */
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session);
 /** Remember the recovery timeout of an adopted session. @running: it is logged in */
@@ -235,8 +235,8 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s);
 /** Releases the held I/O to the maps. */
 void kernel_hold_end(struct plane *plane, struct kernel_session *session);
-size_t kernel_session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
-void kernel_session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
+size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
+void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun);
 void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out);
 /** Reports that held I/O was released before the write drain completed. */
@@ -245,30 +245,30 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
 /** Ends all outstanding barriers of the session. */
 void kernel_barriers_end(struct plane *plane, struct kernel_session *session);
 /** Restores the normal queue depth of the session's disks. */
-void kernel_session_widen(struct plane *plane, struct kernel_session *session);
+void kernel_session_unthrottle(struct plane *plane, struct kernel_session *session);
 int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
 /* kernel-leave.c: teardown of sessions and LUNs once no map uses them */
 void kernel_session_logout(struct plane *plane, uint32_t session_id, uint32_t drain_ms);
-void kernel_session_forget(struct plane *plane, uint32_t session_id);
-void kernel_unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun);
-void kernel_unit_forget_unused(struct plane *plane, uint32_t session_id, uint64_t lun);
-bool kernel_unit_leaves(const struct plane *plane, uint32_t session_id, uint64_t lun);
-bool kernel_unit_gone(struct plane *plane, uint32_t session_id, uint64_t lun);
+void kernel_session_discard(struct plane *plane, uint32_t session_id);
+void kernel_lun_delete(struct plane *plane, uint32_t session_id, uint64_t lun);
+void kernel_lun_delete_unused(struct plane *plane, uint32_t session_id, uint64_t lun);
+bool kernel_lun_is_deleting(const struct plane *plane, uint32_t session_id, uint64_t lun);
+bool kernel_lun_is_gone(struct plane *plane, uint32_t session_id, uint64_t lun);
 /**
  * Queues @command and returns true if its LUN is being deleted. The command is meant for whichever
  * logical unit appears at that number next.
  */
-bool kernel_leave_wait(struct plane *plane, struct plane_command *command);
+bool kernel_teardown_defer_command(struct plane *plane, struct plane_command *command);
 /** Schedules a check of the pending teardowns, for example after held I/O was released. */
-void kernel_leave_soon(struct plane *plane);
-int kernel_leave_on_timer(sd_event_source *source, uint64_t usec, void *owner);
+void kernel_teardown_schedule(struct plane *plane);
+int kernel_teardown_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 /**
  * Called when the session is down. Cancels its pending logout, and schedules its destruction if it
  * is unwanted.
  */
-void kernel_leave_now(struct plane *plane, uint32_t session_id);
-void kernel_leave_free(struct plane *plane);
+void kernel_teardown_on_down(struct plane *plane, uint32_t session_id);
+void kernel_teardown_free(struct plane *plane);
 
 /* kernel-adopt.c: pre-existing sessions and ports */
 void kernel_found(struct plane *plane, void (*visit)(void *owner, const struct plane_found *found),
@@ -281,15 +281,15 @@ void kernel_on_target(struct plane *plane, const struct disk_target *target);
 /* kernel-disks.c */
 extern const struct disks_events kernel_disks_events;
 size_t kernel_nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max);
-void kernel_unit_device(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32]);
-void kernel_unit_identity(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264]);
+void kernel_lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32]);
+void kernel_lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264]);
 
 /* kernel-map-events.c */
 extern const struct dm_maps_events kernel_maps_events;
 /** Fails the paths of a failed session in all maps, in one step. */
 void kernel_maps_fail_session(struct plane *plane, uint32_t session_id);
 /** Fails the path of a device that the kernel took offline, and notifies the manager. */
-void kernel_maps_tell_failed(struct plane *plane, uint32_t session_id, uint64_t lun);
+void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun);
 
 /* kernel-lookup.c */
 /** Returns NULL if there is no such map. */
@@ -298,32 +298,32 @@ struct kernel_map *kernel_map_by_id(struct plane *plane, uint32_t map_id);
  * Returns the next path to this LUN in any map. @before is the previous result, or NULL to start.
  * There may be two paths while a LUN moves from one map to another.
  */
-struct kernel_path *kernel_path_of_unit(struct plane *plane, uint32_t session_id, uint64_t lun,
+struct kernel_path *kernel_path_of_lun(struct plane *plane, uint32_t session_id, uint64_t lun,
 					const struct kernel_path *before);
 /**
  * These add the map's paths to plane->paths_by_session_lun and remove them. Remove them before
  * changing ->paths.
  */
-void kernel_map_list_paths(struct plane *plane, struct kernel_map *map);
-void kernel_map_unlist_paths(struct plane *plane, struct kernel_map *map);
+void kernel_map_index_paths(struct plane *plane, struct kernel_map *map);
+void kernel_map_unindex_paths(struct plane *plane, struct kernel_map *map);
 /** Marks the map dirty, so that its table is recomputed in the next event loop iteration. */
 void kernel_map_touch(struct plane *plane, struct kernel_map *map);
 /** Marks all maps with a path on this session dirty. */
 void kernel_maps_touch_session(struct plane *plane, uint32_t session_id);
 /** Marks all maps with a path to this LUN dirty. */
-void kernel_maps_touch_unit(struct plane *plane, uint32_t session_id, uint64_t lun);
+void kernel_maps_touch_lun(struct plane *plane, uint32_t session_id, uint64_t lun);
 /** Returns whether a loaded table uses a disk of this port. */
 bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port);
 
 /* kernel-others.c: foreign disks, which belong to a map's LUN but are not its paths */
-size_t kernel_others_find(struct plane *plane, struct kernel_map *map,
-			  dev_t others[KERNEL_OTHERS_MAX]);
+size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
+			  dev_t others[KERNEL_FOREIGN_DISKS_MAX]);
 /** Claims all current and future disks of a mapped LUN, so that it is not used directly. */
-void kernel_others_claim(struct plane *plane, struct kernel_map *map);
-void kernel_others_release(struct plane *plane, struct kernel_map *map);
+void kernel_foreign_disks_claim(struct plane *plane, struct kernel_map *map);
+void kernel_foreign_disks_release(struct plane *plane, struct kernel_map *map);
 /** Handles a disk of a session that pathd does not manage. Claims it if its LUN has a map. */
-void kernel_others_come(struct plane *plane, const struct disk *disk);
-void kernel_unit_expect(struct plane *plane, const char *identity, bool expected);
+void kernel_on_foreign_disk(struct plane *plane, const struct disk *disk);
+void kernel_lun_expect(struct plane *plane, const char *identity, bool expected);
 
 /* kernel-plain-disks.c */
 /** Update session->plain.disk now, and periodically while the session has maps. Reads /sys and /proc. */
@@ -343,21 +343,21 @@ void kernel_map_loaded(struct plane *plane, struct kernel_map *map);
 /** Called when the kernel has rejected a table because one of its disks is in use. */
 void kernel_map_refused(struct plane *plane, const struct kernel_map *map);
 /** Frees a removed map, releases its claims and updates its sessions' hold times. */
-void kernel_map_forget(struct plane *plane, struct kernel_map *map);
+void kernel_map_removed(struct plane *plane, struct kernel_map *map);
 int kernel_map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault);
 void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force);
 void kernel_map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms);
-void kernel_map_give_up(struct plane *plane, const char *identity);
+void kernel_map_abandon(struct plane *plane, const char *identity);
 bool kernel_map_found(struct plane *plane, const char *identity, char name[PLANE_NAME_MAX]);
 bool kernel_map_found_table(struct plane *plane, const char *identity, uint64_t *size_bytes,
 			    bool *read_only);
-void kernel_unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
+void kernel_lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX]);
-bool kernel_unit_stalled(struct plane *plane, uint32_t session_id, uint64_t lun);
-void kernel_unit_release(struct plane *plane, uint32_t session_id, uint64_t lun);
-void kernel_map_look(struct plane *plane, uint32_t map_id);
+bool kernel_lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun);
+void kernel_lun_release(struct plane *plane, uint32_t session_id, uint64_t lun);
+void kernel_map_refresh_clients(struct plane *plane, uint32_t map_id);
 bool kernel_path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out);
 bool kernel_map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,

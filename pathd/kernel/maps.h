@@ -116,10 +116,10 @@ void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device);
  * Forcibly removes the pre-existing, unpublished map with this WWID once none of its devices is
  * left.
  */
-void dm_maps_give_up(struct dm_maps *maps, const char *identity);
+void dm_maps_abandon(struct dm_maps *maps, const char *identity);
 
 /** Reports that the kernel has removed the device, so no table may refer to it any more. */
-void dm_maps_forget_device(struct dm_maps *maps, dev_t device);
+void dm_maps_device_removed(struct dm_maps *maps, dev_t device);
 
 /** Returns whether a loaded table, or one that is being loaded, uses the device. */
 bool dm_maps_use_device(const struct dm_maps *maps, dev_t device);
@@ -191,7 +191,7 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
  * Reads the map's open count and checks the disks in @others for users. ->users() is always called
  * afterwards, and ->shared() only if the result has changed.
  */
-void dm_maps_look(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count);
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count);
 
 /** Calls @visit with the name and WWID of each map that existed before this daemon started. */
 void dm_maps_visit_found(const struct dm_maps *maps,

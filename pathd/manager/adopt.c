@@ -19,32 +19,32 @@
 #define ADOPTION_MORE_MS 2000 /* extension, repeated while paths keep arriving */
 
 /* Copies of the entries from plane_ops->found(), which are valid only during its callback. */
-struct findings {
+struct found_list {
 	struct plane_found *all;
 	size_t count;
-	size_t room;
+	size_t capacity;
 };
 
-static void note_found(void *owner, const struct plane_found *found)
+static void collect_found(void *owner, const struct plane_found *found)
 {
-	struct findings *findings = owner;
+	struct found_list *found_list = owner;
 
-	if (findings->count == findings->room) {
-		const size_t room = findings->room ? 2 * findings->room : 16;
+	if (found_list->count == found_list->capacity) {
+		const size_t capacity = found_list->capacity ? 2 * found_list->capacity : 16;
 		struct plane_found *grown =
-			reallocarray(findings->all, room, sizeof(*findings->all));
+			reallocarray(found_list->all, capacity, sizeof(*found_list->all));
 
 		if (!grown)
 			return; /* the session is left alone until the next start */
-		findings->all = grown;
-		findings->room = room;
+		found_list->all = grown;
+		found_list->capacity = capacity;
 	}
-	findings->all[findings->count++] = *found;
+	found_list->all[found_list->count++] = *found;
 }
 
 /* ---- sessions ---- */
 
-static int make_session(struct manager *manager, const struct plane_found *found,
+static int create_session(struct manager *manager, const struct plane_found *found,
 			struct session **out, struct fault *fault)
 {
 	const struct plane_session_names *names = &found->names;
@@ -66,7 +66,7 @@ static int make_session(struct manager *manager, const struct plane_found *found
 	target = target_get(manager, name);
 	if (!target)
 		return fault_set(fault, -ENOMEM, "no memory for a target");
-	target_spell(target, names->target_name);
+	target_set_spelling(target, names->target_name);
 	request.target = target;
 	/* The early-boot instance numbers its slots independently, so look the slot up by ISID. */
 	if (found->ours)
@@ -103,20 +103,20 @@ static void find_interface(struct session *session, const struct plane_found *fo
  * is inferred. Only pathd ties sockets, and if the drop policy was missing at startup, the previous
  * daemon may not have known yet that the portal needs IPsec.
  */
-static bool is_tied(struct session *session, const struct plane_found *found)
+static bool is_tied_to_ipsec(struct session *session, const struct plane_found *found)
 {
 	const struct ipsec_portal *portal = ipsec_find(session->nexus.manager, &session->link.peer);
 
-	return found->ours && portal && portal->was_guarded;
+	return found->ours && portal && portal->had_drop_policy;
 }
 
-static void take_over(struct session *session, const struct plane_found *found, uint32_t number)
+static void resume_session(struct session *session, const struct plane_found *found, uint32_t number)
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	struct session_link *link = &session->link;
 
 	session->nexus.reached = true;
-	session->was_others = !found->ours;
+	session->foreign_login = !found->ours;
 	if (found->chap)
 		link->auth = found->mutual_chap ? STORE_AUTH_MUTUAL : STORE_AUTH_CHAP;
 	else if (found->ours)
@@ -129,7 +129,7 @@ static void take_over(struct session *session, const struct plane_found *found, 
 	if (link->negotiated)
 		*link->negotiated = found->negotiated;
 	if (!found->running) {
-		proof_begin(session, number);
+		write_drain_begin(session, number);
 		drain_on_adoption(session);
 		session_connect(session, true);
 		return;
@@ -137,7 +137,7 @@ static void take_over(struct session *session, const struct plane_found *found, 
 	session->nexus.number = number;
 	link->up_ms = now_ms;
 	resolve_numeric(found->reached, found->reached_port, &link->peer);
-	link->ipsec = is_tied(session, found);
+	link->ipsec = is_tied_to_ipsec(session, found);
 	iscsi_address_format(&session->identity.address, false, link->address);
 	find_interface(session, found);
 	nexus_bring_up(&session->nexus);
@@ -147,14 +147,14 @@ static void take_over(struct session *session, const struct plane_found *found, 
  * Caches the address that the session is connected to. DNS may not respond now, because it may
  * depend on the unavailable storage.
  */
-static void note_host(struct manager *manager, const struct plane_found *found)
+static void cache_host_address(struct manager *manager, const struct plane_found *found)
 {
-	const struct iscsi_address *asked = &found->names.address;
+	const struct iscsi_address *requested = &found->names.address;
 	union resolve_address address;
 
-	if (resolve_numeric(asked->host, asked->port, &address) < 0 && found->reached[0] &&
-	    resolve_numeric(found->reached, asked->port, &address) == 0)
-		known_hosts_put(&manager->hosts, asked->host, &address);
+	if (resolve_numeric(requested->host, requested->port, &address) < 0 && found->reached[0] &&
+	    resolve_numeric(found->reached, requested->port, &address) == 0)
+		known_hosts_put(&manager->hosts, requested->host, &address);
 }
 
 static void adopt_session(struct manager *manager, const struct plane_found *found)
@@ -164,12 +164,12 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 	struct session *session;
 	struct fault fault = { 0 };
 
-	if (make_session(manager, found, &session, &fault) < 0) {
+	if (create_session(manager, found, &session, &fault) < 0) {
 		log_line(LOG_LEVEL_ERROR, "a session to %s stays as it is: %s",
 			 found->names.target_name, fault.text);
 		return;
 	}
-	note_host(manager, found);
+	cache_host_address(manager, found);
 	session_fill_config(session, &names, &config);
 	if (manager->setup.plane_ops->nexus_adopt(manager->plane, &config, found->key, &fault) < 0) {
 		log_line(LOG_LEVEL_WARNING, "cannot take over a session to %s at %s: %s",
@@ -178,16 +178,16 @@ static void adopt_session(struct manager *manager, const struct plane_found *fou
 		session_free(session);
 		return;
 	}
-	nexus_await(&session->nexus);
+	nexus_adoption_begin(&session->nexus);
 	events_emit(manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", session->nexus.portal,
 					     NULL, NULL },
 		    "session to %s taken over, %s", session->nexus.target,
 		    found->running ? "running" : "waiting for a login");
-	take_over(session, found, config.nexus);
+	resume_session(session, found, config.nexus);
 }
 
-static bool is_for_us(const struct manager *manager, const struct plane_found *found)
+static bool should_adopt(const struct manager *manager, const struct plane_found *found)
 {
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
 	char name[ISCSI_NAME_SIZE];
@@ -200,7 +200,7 @@ static bool is_for_us(const struct manager *manager, const struct plane_found *f
 	}
 	if (found->ours || manager->setup.config->daemon.adopt == CONFIG_ADOPT_ALL)
 		return true;
-	events_tell(manager->events, EVENT_SESSION_NOT_ADOPTED,
+	events_report(manager->events, EVENT_SESSION_NOT_ADOPTED,
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "session", portal, NULL, NULL },
 		    "the kernel's session to %s is not pathd's and is left alone; to take such "
 		    "sessions over, end iscsid and set adopt=all in [daemon] of pathd.conf",
@@ -213,14 +213,14 @@ static void adopt_port(struct manager *manager, const struct plane_found *found)
 	struct scsi_port *port = scsi_port_new(manager, found);
 
 	if (port)
-		nexus_await(&port->nexus);
+		nexus_adoption_begin(&port->nexus);
 }
 
 static void adopt(struct manager *manager, const struct plane_found *found)
 {
 	switch (found->kind) {
 	case PLANE_FOUND_ISCSI:
-		if (is_for_us(manager, found))
+		if (should_adopt(manager, found))
 			adopt_session(manager, found);
 		break;
 	case PLANE_FOUND_SCSI:
@@ -254,7 +254,7 @@ void adoption_begin(struct manager *manager)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	struct adoption *adoption = &manager->adoption;
-	struct findings findings = { 0 };
+	struct found_list found_list = { 0 };
 	const struct map_record *record;
 
 	if (!ops->found)
@@ -262,12 +262,12 @@ void adoption_begin(struct manager *manager)
 	adoption->running = true;
 	if (timer_new(manager->setup.event, on_timer, manager, &adoption->timer, NULL) == 0)
 		timer_set(adoption->timer, manager_now_ms(manager) + ADOPTION_MS);
-	ops->found(manager->plane, note_found, &findings);
+	ops->found(manager->plane, collect_found, &found_list);
 	list_for_each(record, &manager->map_records, node)
-		no_path_expect(manager, record);
-	for (size_t i = 0; i < findings.count; i++)
-		adopt(manager, &findings.all[i]);
-	free(findings.all);
+		no_path_set_preexisting(manager, record);
+	for (size_t i = 0; i < found_list.count; i++)
+		adopt(manager, &found_list.all[i]);
+	free(found_list.all);
 	manager_settle_soon(manager);
 }
 

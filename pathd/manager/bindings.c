@@ -18,21 +18,21 @@
 
 #define REASON_SIZE (ISCSI_ADDRESS_TEXT_SIZE + 60)
 
-static int refuse_early(struct fault *fault)
+static int early_boot_error(struct fault *fault)
 {
-	return fault_because(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
+	return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
 			     "only the early daemon runs, which does not know what is bound");
 }
 
 /* ---- describing volumes ---- */
 
 /* Returns the reason why a map cannot be opened: a constant, or text formatted in @buffer. */
-static const char *tell_missing(const struct manager *manager, const struct map_record *record,
-				char room[REASON_SIZE])
+static const char *missing_reason(const struct manager *manager, const struct map_record *record,
+				char buffer[REASON_SIZE])
 {
 	const struct map *map = record->map;
 	enum dsm_reservation_state state;
-	const char *obstacle = map ? reservation_obstacle(map, &state) : NULL;
+	const char *obstacle = map ? reservation_why_denied(map, &state) : NULL;
 	const char *what = map ? "no path can be used" : "its unit is not there";
 	struct manager_loss loss;
 
@@ -52,9 +52,9 @@ static const char *tell_missing(const struct manager *manager, const struct map_
 		map_record_fill_loss(manager, record, &loss);
 	if (loss.sessions == 0)
 		return what;
-	snprintf(room, REASON_SIZE, "%s: portal %s %s", what, loss.portal,
+	snprintf(buffer, REASON_SIZE, "%s: portal %s %s", what, loss.portal,
 		 loss.refused ? "refuses the login" : "does not answer");
-	return room;
+	return buffer;
 }
 
 /* @record is NULL if no map called @name is known. */
@@ -63,14 +63,14 @@ static struct json_object *describe(const struct manager *manager, const char *n
 {
 	const bool ready = record && record->map && map_can_be_opened(record->map);
 	struct json_object *out = json_object_new_object();
-	char room[REASON_SIZE];
+	char buffer[REASON_SIZE];
 
 	put_text(out, "name", record ? record->stored.name : name);
 	put_text(out, "identity", record ? record->stored.wwid : "");
 	put_flag(out, "bound", record && record->bound);
-	put_word(out, "state", ready ? "ready" : "missing");
+	put_enum(out, "state", ready ? "ready" : "missing");
 	put_text(out, "reason",
-		 ready ? "" : record ? tell_missing(manager, record, room) : "no map has this name");
+		 ready ? "" : record ? missing_reason(manager, record, buffer) : "no map has this name");
 	return out;
 }
 
@@ -81,12 +81,12 @@ struct json_object *manager_describe_volumes(struct manager *manager, const char
 	struct json_object *volumes;
 
 	if (!map && manager->setup.early) {
-		refuse_early(fault);
+		early_boot_error(fault);
 		return NULL;
 	}
 	volumes = json_object_new_array();
 	if (map) {
-		json_object_array_add(volumes, describe(manager, map, map_record_called(manager, map)));
+		json_object_array_add(volumes, describe(manager, map, map_record_find_by_name(manager, map)));
 		return volumes;
 	}
 	list_for_each(record, &manager->map_records, node)
@@ -121,12 +121,12 @@ static bool lacks_login(const struct manager *manager, const struct map_record *
 		if (path->nexus->kind != NEXUS_ISCSI)
 			return false;
 	list_for_each(login, &manager->login_records, node)
-		if (!login->of_boot && !login->former && map_record_knows(record, login->target->name))
+		if (!login->boot_scoped && !login->former && map_record_has_target(record, login->target->name))
 			return false;
 	return true;
 }
 
-static const char *tell_change(const struct manager *manager, const struct map_record *record)
+static const char *change_detail(const struct manager *manager, const struct map_record *record)
 {
 	if (!record->bound)
 		return "not bound any more";
@@ -146,7 +146,7 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		if (!record)
 			continue; /* the record is being purged */
 		record->bound = change->bound;
-		command_part(change->command, record->stored.name, tell_change(change->manager, record),
+		command_part(change->command, record->stored.name, change_detail(change->manager, record),
 			     NULL);
 	}
 	command_release(change->command);
@@ -200,18 +200,18 @@ static bool changes(const struct map_record *record, const struct map_record *na
 	return named ? record == named : !bound || (record->map && !record->map->hidden);
 }
 
-static int refuse_name(struct manager *manager, const char *name, bool bound,
+static int handle_unknown_map(struct manager *manager, const char *name, bool bound,
 		       const struct manager_reply *reply, struct fault *fault)
 {
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	const struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
 		if (bound || record->bound)
-			removed_offer(&others, record->stored.name);
+			removed_suggest(&others, record->stored.name);
 	if (!bound && removed_before(manager, "map", name))
-		return command_unneeded(manager, reply, name, "was not bound", fault);
-	return fault_because(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %.100s%s%s%s", name,
+		return command_reply_unchanged(manager, reply, name, "was not bound", fault);
+	return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %.100s%s%s%s", name,
 			     !*others.text ? "" : bound ? "; there are: " : "; bound are: ", others.text,
 			     others.left_out > 0 ? " and more" : "");
 }
@@ -219,20 +219,20 @@ static int refuse_name(struct manager *manager, const char *name, bool bound,
 int manager_bind(struct manager *manager, const char *map, bool bound,
 		 const struct manager_reply *reply, struct fault *fault)
 {
-	const struct map_record *named = map ? map_record_called(manager, map) : NULL;
+	const struct map_record *named = map ? map_record_find_by_name(manager, map) : NULL;
 	cleanup(freep) struct binding_change *change = NULL;
 	const struct map_record *record;
 	size_t count = 0;
 	int code;
 
 	if (manager->setup.early)
-		return refuse_early(fault);
+		return early_boot_error(fault);
 	if (map && !named)
-		return refuse_name(manager, map, bound, reply, fault);
+		return handle_unknown_map(manager, map, bound, reply, fault);
 	list_for_each(record, &manager->map_records, node)
 		count += changes(record, named, bound);
 	if (count == 0 && named)
-		return command_unneeded(manager, reply, named->stored.name,
+		return command_reply_unchanged(manager, reply, named->stored.name,
 					bound ? "was bound already" : "was not bound", fault);
 	change = calloc(1, sizeof(*change) + count * STORE_WWID_SIZE);
 	if (!change)

@@ -9,11 +9,11 @@
 
 #include "maps/maps.h"
 
-static void tell_parts(struct command *command)
+static void deliver_parts(struct command *command)
 {
 	while (!list_empty(&command->parts)) {
 		struct waiting_part *part = list_first(&command->parts, struct waiting_part, node);
-		const struct manager_part told = {
+		const struct manager_part result = {
 			.object = part->object,
 			.detail = part->detail,
 			.has_session = part->has_session,
@@ -23,7 +23,7 @@ static void tell_parts(struct command *command)
 		};
 
 		if (command->reply.part)
-			command->reply.part(command->reply.owner, &told);
+			command->reply.part(command->reply.owner, &result);
 		command_free_part(part);
 	}
 }
@@ -32,7 +32,7 @@ static void tell_parts(struct command *command)
  * Returns whether the command waits for @map. It must not wait for unrelated maps, whose device
  * nodes may never appear.
  */
-static bool brings(const void *owner, const struct map *map)
+static bool awaits_map(const void *owner, const struct map *map)
 {
 	const struct command *command = owner;
 	const struct path *path;
@@ -40,7 +40,7 @@ static bool brings(const void *owner, const struct map *map)
 	if (map->id == command->map_id)
 		return true;
 	list_for_each(path, &map->paths, in_map)
-		if (command->brings_maps &&
+		if (command->awaits_maps &&
 		    command->sessions[path->nexus->id / 8] & 1U << path->nexus->id % 8)
 			return true;
 	return false;
@@ -49,8 +49,8 @@ static bool brings(const void *owner, const struct map *map)
 static bool waits_for_device(struct command *command)
 {
 	struct manager *manager = command->manager;
-	const bool any = command->brings_maps || command->map_id != 0;
-	const struct map *map = any ? map_without_device(manager, brings, command) : NULL;
+	const bool any = command->awaits_maps || command->map_id != 0;
+	const struct map *map = any ? map_without_device(manager, awaits_map, command) : NULL;
 	const uint64_t now_ms = manager_now_ms(manager);
 	char text[PLANE_NAME_MAX + 96];
 
@@ -58,13 +58,13 @@ static bool waits_for_device(struct command *command)
 		return false;
 	if (command->give_up_ms == 0)
 		command->give_up_ms = now_ms + manager->setup.plane_ops->map_ready_ms;
-	if (now_ms < command->give_up_ms && map_devices_look_again(manager))
+	if (now_ms < command->give_up_ms && map_devices_poll_later(manager))
 		return true;
 	snprintf(text, sizeof(text),
 		 "/dev/mapper/%s is not there yet, or lacks a path: `udevadm settle` waits for udev",
 		 map->record->stored.name);
 	command_part(command, map->record->stored.name, text, NULL);
-	tell_parts(command);
+	deliver_parts(command);
 	return false;
 }
 
@@ -78,7 +78,7 @@ void commands_flush(struct manager *manager, bool may_finish)
 	struct command *after;
 
 	list_for_each_safe(command, after, &manager->commands, node) {
-		tell_parts(command);
+		deliver_parts(command);
 		if (command->held > 0 || !may_finish || waits_for_device(command))
 			continue;
 		if (!command->worked && command->fault.code == 0)

@@ -25,7 +25,7 @@ struct command {
 	struct manager *manager;
 	struct manager_reply reply;
 	unsigned int held;
-	bool brings_maps; /* wait for the maps of the sessions in this bitmap: */
+	bool awaits_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
 	uint32_t map_id; /* also wait for this map; 0: none */
 	uint64_t give_up_ms; /* deadline for the map devices; 0: not waiting yet */

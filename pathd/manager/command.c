@@ -25,13 +25,13 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
 	return 0;
 }
 
-void command_brings_maps(struct command *command)
+void command_await_maps(struct command *command)
 {
 	if (command)
-		command->brings_maps = true;
+		command->awaits_maps = true;
 }
 
-void command_brings_map(struct command *command, uint32_t map_id)
+void command_await_map(struct command *command, uint32_t map_id)
 {
 	if (command)
 		command->map_id = map_id;
@@ -134,7 +134,7 @@ void command_part_session(struct command *command, const char *object, const cha
 	add_session_part(command, &part);
 }
 
-void command_part_unneeded(struct command *command, const char *object, const char *detail,
+void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
 			   uint32_t session_id)
 {
 	const struct manager_part part = {
@@ -148,13 +148,13 @@ void command_part_unneeded(struct command *command, const char *object, const ch
 	add_session_part(command, &part);
 }
 
-void command_part_as_it_was(struct command *command, const char *object, const char *why)
+void command_part_unchanged(struct command *command, const char *object, const char *why)
 {
 	if (command)
 		add_part(command, &(struct manager_part){ .object = object, .detail = why, .unneeded = true });
 }
 
-int command_unneeded(struct manager *manager, const struct manager_reply *reply, const char *object,
+int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply, const char *object,
 		     const char *why, struct fault *fault)
 {
 	struct command *command = NULL;
@@ -162,7 +162,7 @@ int command_unneeded(struct manager *manager, const struct manager_reply *reply,
 
 	if (code < 0)
 		return code;
-	command_part_as_it_was(command, object, why);
+	command_part_unchanged(command, object, why);
 	command_release(command);
 	return 0;
 }
@@ -263,7 +263,7 @@ void commands_free(struct manager *manager)
 		command_free(command);
 }
 
-void manager_forget(struct manager *manager, const void *owner)
+void manager_cancel_replies(struct manager *manager, const void *owner)
 {
 	struct command *command;
 

@@ -28,16 +28,16 @@ int command_new(struct manager *manager, const struct manager_reply *reply, stru
  * command_await_maps - delay the reply until the maps of the sessions in the command's parts can be
  * opened, or until the data plane's map_ready_ms has expired.
  */
-void command_brings_maps(struct command *command);
+void command_await_maps(struct command *command);
 
 /** Like command_await_maps(), for one map. It is given by ID because its name may change. */
-void command_brings_map(struct command *command, uint32_t map_id);
+void command_await_map(struct command *command, uint32_t map_id);
 
 /**
  * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
  * explanation for the user. The reply is delivered as for any other command. Returns 0 or -ENOMEM.
  */
-int command_unneeded(struct manager *manager, const struct manager_reply *reply, const char *object,
+int command_reply_unchanged(struct manager *manager, const struct manager_reply *reply, const char *object,
 		     const char *why, struct fault *fault);
 
 /** Takes a reference for one more operation to wait for. Returns @command. */
@@ -64,10 +64,10 @@ void command_part_session(struct command *command, const char *object, const cha
 			  uint32_t session_id, const struct fault *fault);
 
 /** Like command_part_session(), for a session that needed no change. */
-void command_part_unneeded(struct command *command, const char *object, const char *detail,
+void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
 			   uint32_t session_id);
 /** Reports that an object other than a session needed no change. */
-void command_part_as_it_was(struct command *command, const char *object, const char *why);
+void command_part_unchanged(struct command *command, const char *object, const char *why);
 
 /** Frees a command without calling its reply. Use it when the command function returns an error. */
 void command_drop(struct command *command);

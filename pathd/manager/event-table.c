@@ -12,148 +12,148 @@
 
 static const struct event_row rows[] = {
 	/* State changes, by noun and new state. */
-	{ EVENT_OF_STATE, "map", "degraded", "map-degraded",
+	{ EVENT_STATE_CHANGE, "map", "degraded", "map-degraded",
 	  "6dc2dc51b3334e2fb8e2fd93e4a4f8db",
 	  "Map @PATHD_OBJECT@ has lost a path",
 	  "I/O goes on over the paths that are left; one more fault may end it. `pathctl map show "
 	  "@PATHD_OBJECT@` tells which path is missing and why. It comes back by itself when what "
 	  "is behind it works again: look at the portal, the cable, the switch and the storage's "
 	  "controller." },
-	{ EVENT_OF_STATE, "map", "queueing", "map-queueing",
+	{ EVENT_STATE_CHANGE, "map", "queueing", "map-queueing",
 	  "8c0eb71df67d49c5bf82cc5d246c5e93",
 	  "Map @PATHD_OBJECT@ has no path: I/O waits",
 	  "No path to the unit can be used. I/O is held, not failed, for as long as `no-path` of "
 	  "the map says; programs that use it stand still meanwhile. `pathctl map show "
 	  "@PATHD_OBJECT@` tells what is wrong with each path. As soon as one works I/O goes on, "
 	  "and nothing is lost." },
-	{ EVENT_OF_STATE, "map", "failing", "map-failing",
+	{ EVENT_STATE_CHANGE, "map", "failing", "map-failing",
 	  "a9389977d24441199c6992e9300e4d5a",
 	  "Map @PATHD_OBJECT@ has no path: I/O fails",
 	  "No path to the unit can be used, and the time for which I/O was held is over: programs "
 	  "and file systems get errors. Bring back a path first (`pathctl map show "
 	  "@PATHD_OBJECT@`), then look after what got the errors: a file system may have gone "
 	  "read-only." },
-	{ EVENT_OF_STATE, "map", "ok", "map-ok",
+	{ EVENT_STATE_CHANGE, "map", "ok", "map-ok",
 	  "e4e22a96943742a7a83785215e78e436",
 	  "Map @PATHD_OBJECT@ has all its paths",
 	  "All paths of the map can be used. There is nothing to do." },
-	{ EVENT_OF_STATE, "path", "failed", "path-failed",
+	{ EVENT_STATE_CHANGE, "path", "failed", "path-failed",
 	  "f7af0bc4a2b0459faa4e6f121da0ed0d",
 	  "Path @PATHD_OBJECT@ has failed",
 	  "It carries no I/O until it has answered again, which pathd tries by itself. `pathctl "
 	  "path list` shows the others of its map." },
-	{ EVENT_OF_STATE, "path", "marginal", "path-marginal",
+	{ EVENT_STATE_CHANGE, "path", "marginal", "path-marginal",
 	  "ba97049593eb48e7a5e60d5270cbf5c0",
 	  "Path @PATHD_OBJECT@ is held back: it fails too often",
 	  "A path that comes and goes slows down the whole map, so it is used only where no other "
 	  "is left. Look for a bad cable, port or optic. `pathctl path reinstate @PATHD_OBJECT@` "
 	  "lets it in at once; marginal-failures in pathd.conf(5) says how much is too often." },
-	{ EVENT_OF_STATE, "session", "waiting", "session-lost",
+	{ EVENT_STATE_CHANGE, "session", "waiting", "session-lost",
 	  "f3f671b6308a4093ba88ae967f30f408",
 	  "Session @PATHD_OBJECT@ is lost",
 	  "The connection to the target has ended, or a login did not succeed. pathd logs in "
 	  "again by itself, with growing pauses. `pathctl session show @PATHD_OBJECT@` tells the "
 	  "last error." },
-	{ EVENT_OF_STATE, "session", "failed", "session-refused",
+	{ EVENT_STATE_CHANGE, "session", "failed", "session-refused",
 	  "14b6834ca6e542e1b934337e93589b74",
 	  "Session @PATHD_OBJECT@ cannot log in",
 	  "The target answers, but does not let this host in, and another attempt alone will not "
 	  "change that. `pathctl status` tells what helps: mostly the target has another secret, "
 	  "or does not know this host's name (`pathctl node show`). Or a login that is not persistent "
 	  "has failed at its first attempt, for whatever reason the line gives, and is not tried again." },
-	{ EVENT_OF_STATE, "portal", "failed", "portal-failed",
+	{ EVENT_STATE_CHANGE, "portal", "failed", "portal-failed",
 	  "deb0b3f4a7b2411db3a0217c607fe13d",
 	  "Portal @PATHD_OBJECT@ does not tell its targets",
 	  "Sessions that are there do not need it; new targets are not found. It is asked again "
 	  "by itself. If the address is wrong, `pathctl portal remove @PATHD_OBJECT@` forgets it." },
-	{ EVENT_OF_STATE, "isns", "failed", "isns-failed",
+	{ EVENT_STATE_CHANGE, "isns", "failed", "isns-failed",
 	  "ec9922394a6a4682ab838a10590bf21c",
 	  "iSNS server @PATHD_OBJECT@ does not tell its targets",
 	  "Sessions do not need it, and the targets that it has told stay; new ones are not found. It is "
 	  "asked again by itself. If the address is wrong, `pathctl isns remove @PATHD_OBJECT@` forgets it." },
-	{ EVENT_OF_STATE, "reservation", "fenced", "node-fenced",
+	{ EVENT_STATE_CHANGE, "reservation", "fenced", "node-fenced",
 	  "41c73a268004459f85ddc79aa6f4aae2",
 	  "This node is fenced on map @PATHD_OBJECT@",
 	  "Another node has taken this one's key away: all I/O on the map fails, and nothing of "
 	  "this node can write there any more. That is what a cluster does with a node that it "
 	  "has given up. When nothing of before can still write, `pathctl pr unfence "
 	  "@PATHD_OBJECT@` lets this node in again. See pathd-cluster(7)." },
-	{ EVENT_OF_STATE, "reservation", "lost", "keys-lost",
+	{ EVENT_STATE_CHANGE, "reservation", "lost", "keys-lost",
 	  "97774d9ab38f4960a684d2bfd41d49eb",
 	  "The unit of map @PATHD_OBJECT@ has forgotten all keys",
 	  "The target was mostly started anew without keeping them (aptpl). Until nodes have "
 	  "joined again nobody is kept out, also no node that was fenced: see to it that none of "
 	  "those runs, then `pathctl pr join @PATHD_OBJECT@` on each of the others." },
-	{ EVENT_OF_STATE, "reservation", "foreign", "keys-foreign",
+	{ EVENT_STATE_CHANGE, "reservation", "foreign", "keys-foreign",
 	  "41513cf56d2d4c66b96f632f593c1f77",
 	  "The unit of map @PATHD_OBJECT@ belongs to others",
 	  "It has keys of another cluster or of other software, and pathd changes nothing there. "
 	  "`pathctl pr keys @PATHD_OBJECT@` shows whose they are. If the unit is yours, end the "
 	  "others first; then `pathctl pr join @PATHD_OBJECT@`." },
-	{ EVENT_OF_STATE, "reservation", "twin", "node-twin",
+	{ EVENT_STATE_CHANGE, "reservation", "twin", "node-twin",
 	  "24070fbf77c64a52931bdd4859037b60",
 	  "Another node has the id of this one on map @PATHD_OBJECT@",
 	  "Two nodes with one id could not fence each other. Give one of them another id "
 	  "(`pathctl node id`), then `pathctl pr join @PATHD_OBJECT@`." },
-	{ EVENT_OF_STATE, "reservation", "blocked", "unit-blocked",
+	{ EVENT_STATE_CHANGE, "reservation", "blocked", "unit-blocked",
 	  "4bd74a05495e4653bced023946444be9",
 	  "The unit of map @PATHD_OBJECT@ is reserved in another way",
 	  "Somebody else holds a reservation that does not let this node write. `pathctl pr "
 	  "status @PATHD_OBJECT@` shows which, and by whom." },
 
 	/* Other events. */
-	{ EVENT_UNIT_FULL, NULL, NULL, "unit-full",
+	{ EVENT_LUN_OUT_OF_SPACE, NULL, NULL, "unit-full",
 	  "3f176d88454f42259302508ad6ea9972",
 	  "The unit of map @PATHD_OBJECT@ has no space left",
 	  "The unit is thin, and the storage behind it is full: writes to blocks that were never "
 	  "written fail with \"no space left on device\", whatever the file system has free. Add "
 	  "space at the storage, or delete there what nobody needs. `fstrim` gives back what file "
 	  "systems have freed. pathd tells when writes succeed again." },
-	{ EVENT_UNIT_FILLS, NULL, NULL, "unit-fills",
+	{ EVENT_LUN_SPACE_LOW, NULL, NULL, "unit-fills",
 	  "8919289b5ed348c79fd4ae15decebe70",
 	  "The unit of map @PATHD_OBJECT@ will be full soon",
 	  "The unit is thin, and the storage behind it has passed the mark at which it warns. "
 	  "When it is full, writes fail. Add space at the storage in time; `fstrim` gives back "
 	  "what file systems have freed." },
-	{ EVENT_UNIT_HEALTH, NULL, NULL, "unit-health",
+	{ EVENT_LUN_FAILURE_PREDICTED, NULL, NULL, "unit-health",
 	  "a3912d0d72ad41ce98b4a809882affaf",
 	  "The unit of map @PATHD_OBJECT@ predicts its failure",
 	  "The data is good still, but the unit says of itself that it may fail. Make sure that "
 	  "there is a copy, and look at the disks on the storage." },
-	{ EVENT_UNIT_MEDIUM, NULL, NULL, "unit-medium",
+	{ EVENT_LUN_MEDIUM_ERROR, NULL, NULL, "unit-medium",
 	  "e4165f41503a4fc89070eaf6c4a3e756",
 	  "The unit of map @PATHD_OBJECT@ has blocks that cannot be read or written",
 	  "It is the same on each path: the fault is in the storage. What lies on these blocks is "
 	  "lost unless the storage can bring it back. Look at its disks, and check the file "
 	  "system." },
-	{ EVENT_UNIT_RESERVED, NULL, NULL, "unit-reserved",
+	{ EVENT_LUN_RESERVATION_CONFLICT, NULL, NULL, "unit-reserved",
 	  "2417233a7fa242f7b7b29c9dd10aef41",
 	  "The unit of map @PATHD_OBJECT@ is reserved by others",
 	  "I/O of this node fails, as somebody else holds a reservation on the unit. `pathctl pr "
 	  "keys @PATHD_OBJECT@` shows whose keys there are. Mostly a cluster uses the unit, or "
 	  "one that is gone has left its reservation behind." },
-	{ EVENT_UNIT_WELL, NULL, NULL, "unit-well",
+	{ EVENT_LUN_WRITABLE, NULL, NULL, "unit-well",
 	  "bfe9c83cd72146b1ac62b5efd3fb7769",
 	  "The unit of map @PATHD_OBJECT@ takes writes again",
 	  "What the unit said before is over. Look after programs that got errors meanwhile: a "
 	  "file system may have gone read-only." },
-	{ EVENT_UNIT_REPLACED, NULL, NULL, "unit-replaced",
+	{ EVENT_LUN_WWID_CHANGED, NULL, NULL, "unit-replaced",
 	  "fb34f55f2f24462799119f321a3b09ce",
 	  "Another unit answers at path @PATHD_OBJECT@",
 	  "The storage has given the number of a unit to another one. No I/O of the old map goes "
 	  "there; the new unit gets a map of its own. If that was not meant, undo it at the "
 	  "storage: the old unit comes back to its map by itself." },
-	{ EVENT_UNIT_LEFT_OUT, NULL, NULL, "unit-left-out",
+	{ EVENT_LUN_SKIPPED, NULL, NULL, "unit-left-out",
 	  "c7497594621e4781b2bbf198b6ad2f8f",
 	  "The unit at path @PATHD_OBJECT@ is in no map",
 	  "It cannot be told for sure that it is the unit that it seems to be, or somebody else "
 	  "uses it. The line says why, and what helps." },
-	{ EVENT_UNIT_LOOKALIKE, NULL, NULL, "unit-lookalike",
+	{ EVENT_LUN_DUPLICATE_WWID, NULL, NULL, "unit-lookalike",
 	  "7d3b9b734b24457db70a6aecbf04dfba",
 	  "The unit of map @PATHD_OBJECT@ looks like another one",
 	  "Two storages show units with one identity, and nobody can tell whether it is the same "
 	  "data: they stay two maps. The line says what helps." },
-	{ EVENT_UNIT_SHARED, NULL, NULL, "unit-shared",
+	{ EVENT_LUN_USED_OUTSIDE_MAP, NULL, NULL, "unit-shared",
 	  "6524dd9fc75a4ae6b079fda4e855eabe",
 	  "The unit of map @PATHD_OBJECT@ has another user on this host",
 	  "Something uses one of its disks beside the map. Two users destroy each other's data: "
@@ -174,13 +174,13 @@ static const struct event_row rows[] = {
 	  "were any. To make this less likely, give each portal group more than one portal "
 	  "(`pathctl doctor` lists those with only one), or raise reinstate-timeout in "
 	  "pathd.conf(5)." },
-	{ EVENT_MAP_NOT_MADE, NULL, NULL, "map-not-made",
+	{ EVENT_MAP_LOAD_FAILED, NULL, NULL, "map-not-made",
 	  "fe35f12bec80430996560b216af56630",
 	  "Map @PATHD_OBJECT@ is not as it should be in the kernel",
 	  "The kernel has no device for the map, or one with older paths. Mostly something uses "
 	  "one of its disks already: the line says what. When that has ended the map is made by "
 	  "itself." },
-	{ EVENT_MAP_CROWDED, NULL, NULL, "map-crowded",
+	{ EVENT_MAP_CLIENT_LIMIT, NULL, NULL, "map-crowded",
 	  "59a61070de5f4deea6ffad095c7d50d7",
 	  "Map @PATHD_OBJECT@ turns clients away",
 	  "It has as many clients as it may have. End those that nobody needs, or set a greater "
@@ -289,12 +289,12 @@ static const struct event_row rows[] = {
 	  "An unfence or a forced reservation request skipped the missing map @PATHD_OBJECT@",
 	  "The LUN is unavailable and is listed in may-be-missing, so the request completed without "
 	  "it. Check `pathctl pr status @PATHD_OBJECT@` when the LUN is available again." },
-	{ EVENT_NEIGHBOUR, NULL, NULL, "neighbour",
+	{ EVENT_CONFLICTING_SERVICE, NULL, NULL, "neighbour",
 	  "29022e08ad5e42b7bcfc80710bbddf24",
 	  "Another program manages disks of pathd",
 	  "Two programs that manage the same disks undo each other's work. `pathctl doctor` tells "
 	  "which one it is, and what to do." },
-	{ EVENT_CONFIG_REFUSED, NULL, NULL, "configuration-refused",
+	{ EVENT_CONFIG_INVALID, NULL, NULL, "configuration-refused",
 	  "884030d4b326461cbfc99076beb40be7",
 	  "A configuration file of pathd has a mistake",
 	  "The line names the file and what would be right there. Nothing that the files say now "
@@ -309,7 +309,7 @@ const struct event_row *event_row(enum event event, const char *noun, const char
 
 		if (row->event != event)
 			continue;
-		if (event != EVENT_OF_STATE ||
+		if (event != EVENT_STATE_CHANGE ||
 		    (to && strcmp(row->noun, noun) == 0 && strcmp(row->to, to) == 0))
 			return row;
 	}

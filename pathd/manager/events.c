@@ -15,7 +15,7 @@
 #define EVENT_TEXT_MAX 512
 
 /* An event and its strings in a single allocation. */
-struct kept_event {
+struct stored_event {
 	struct manager_event event;
 	char strings[];
 };
@@ -25,7 +25,7 @@ struct events {
 	uint64_t counts[EVENT_COUNT];
 	struct list subscriptions;
 	/* indexed by sequence modulo size; NULL: unused or allocation failed */
-	struct kept_event *ring[MANAGER_EVENTS_KEPT];
+	struct stored_event *ring[MANAGER_EVENTS_KEPT];
 };
 
 struct manager_subscription {
@@ -68,7 +68,7 @@ uint64_t events_count(const struct events *events, enum event event)
 	return events->counts[event];
 }
 
-static const char *keep(char **at, const char *text)
+static const char *copy_string(char **at, const char *text)
 {
 	char *copy = *at;
 
@@ -78,34 +78,34 @@ static const char *keep(char **at, const char *text)
 	return copy;
 }
 
-static size_t room(const char *text)
+static size_t string_size(const char *text)
 {
 	return text ? strlen(text) + 1 : 0;
 }
 
-static struct kept_event *make_event(const struct event_subject *subject, const char *map,
+static struct stored_event *make_event(const struct event_subject *subject, const char *map,
 				     uint64_t sequence, const char *text)
 {
-	struct kept_event *kept = malloc(sizeof(*kept) + room(subject->noun) +
-					 room(subject->object) + room(subject->from) +
-					 room(subject->to) + room(map) + room(text));
+	struct stored_event *stored = malloc(sizeof(*stored) + string_size(subject->noun) +
+					 string_size(subject->object) + string_size(subject->from) +
+					 string_size(subject->to) + string_size(map) + string_size(text));
 	char *at;
 
-	if (!kept)
+	if (!stored)
 		return NULL;
-	at = kept->strings;
-	kept->event = (struct manager_event){
+	at = stored->strings;
+	stored->event = (struct manager_event){
 		.sequence = sequence,
 		.time_us = wall_clock_us(),
 		.level = subject->level,
-		.noun = keep(&at, subject->noun),
-		.object = keep(&at, subject->object),
-		.from = keep(&at, subject->from),
-		.to = keep(&at, subject->to),
-		.map = keep(&at, map),
-		.text = keep(&at, text),
+		.noun = copy_string(&at, subject->noun),
+		.object = copy_string(&at, subject->object),
+		.from = copy_string(&at, subject->from),
+		.to = copy_string(&at, subject->to),
+		.map = copy_string(&at, map),
+		.text = copy_string(&at, text),
 	};
-	return kept;
+	return stored;
 }
 
 /*
@@ -158,7 +158,7 @@ static void log_event(const struct event_subject *subject, const char *map,
 	log_fields(levels[subject->level], fields, ARRAY_SIZE(fields), line);
 }
 
-__attribute__((format(printf, 5, 0))) static void tell(struct events *events, enum event event,
+__attribute__((format(printf, 5, 0))) static void report(struct events *events, enum event event,
 						       const struct event_subject *subject,
 						       const char *map, const char *format,
 						       va_list arguments)
@@ -167,7 +167,7 @@ __attribute__((format(printf, 5, 0))) static void tell(struct events *events, en
 	struct manager_subscription *subscription;
 	struct manager_subscription *after;
 	char text[EVENT_TEXT_MAX];
-	struct kept_event **slot;
+	struct stored_event **slot;
 
 	vsnprintf(text, sizeof(text), format, arguments);
 	log_event(subject, map, row, text);
@@ -183,23 +183,23 @@ __attribute__((format(printf, 5, 0))) static void tell(struct events *events, en
 		subscription->on_event(subscription->owner, &(*slot)->event);
 }
 
-void events_tell(struct events *events, enum event event, const struct event_subject *subject,
+void events_report(struct events *events, enum event event, const struct event_subject *subject,
 		 const char *format, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, format);
-	tell(events, event, subject, NULL, format, arguments);
+	report(events, event, subject, NULL, format, arguments);
 	va_end(arguments);
 }
 
-void events_tell_path(struct events *events, enum event event, const struct event_subject *subject,
+void events_report_path(struct events *events, enum event event, const struct event_subject *subject,
 		      const char *map, const char *format, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, format);
-	tell(events, event, subject, map, format, arguments);
+	report(events, event, subject, map, format, arguments);
 	va_end(arguments);
 }
 
@@ -222,10 +222,10 @@ int manager_subscribe(struct manager *manager, uint64_t after,
 	else
 		sequence = events->last + 1;
 	for (; sequence <= events->last; sequence++) {
-		const struct kept_event *kept = events->ring[sequence % MANAGER_EVENTS_KEPT];
+		const struct stored_event *stored = events->ring[sequence % MANAGER_EVENTS_KEPT];
 
-		if (kept)
-			on_event(owner, &kept->event);
+		if (stored)
+			on_event(owner, &stored->event);
 	}
 	list_append(&events->subscriptions, &subscription->node);
 	*out = subscription;

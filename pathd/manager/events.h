@@ -31,7 +31,7 @@ struct event_subject {
  * events_report - log an event, store it in the ring and notify the subscribers. If memory
  * allocation fails, the event is only logged.
  */
-__attribute__((format(printf, 4, 5))) void events_tell(struct events *events, enum event event,
+__attribute__((format(printf, 4, 5))) void events_report(struct events *events, enum event event,
 						       const struct event_subject *subject,
 						       const char *format, ...);
 
@@ -39,9 +39,9 @@ __attribute__((format(printf, 4, 5))) void events_tell(struct events *events, en
  * events_report_path - like events_report(), for a path. @map is the name of the path's map, so
  * that a search for the map also finds the event; NULL if the path has no map.
  */
-__attribute__((format(printf, 5, 6))) void events_tell_path(struct events *events, enum event event,
+__attribute__((format(printf, 5, 6))) void events_report_path(struct events *events, enum event event,
 							    const struct event_subject *subject,
 							    const char *map, const char *format, ...);
 
 /** events_emit - report an event that is identified only by its noun and new state. */
-#define events_emit(events, ...) events_tell(events, EVENT_OF_STATE, __VA_ARGS__)
+#define events_emit(events, ...) events_report(events, EVENT_STATE_CHANGE, __VA_ARGS__)

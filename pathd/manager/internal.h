@@ -11,9 +11,9 @@
 void manager_settle_soon(struct manager *manager);
 uint64_t manager_now_ms(struct manager *manager);
 /** Counts a session initialization. After many, free heap memory is returned to the system. */
-void manager_trim_later(struct manager *manager);
+void manager_schedule_trim(struct manager *manager);
 /** Schedules a backup of the state database. The timer is not run if the daemon exits first. */
-void manager_copy_later(struct manager *manager);
+void manager_schedule_backup(struct manager *manager);
 /** Submits changes to the state database. If @done is NULL, a failure is only logged. */
 int manager_store(struct manager *manager, const struct store_change *changes, size_t count,
 		  store_done_fn done, void *owner, struct fault *fault);
@@ -36,6 +36,6 @@ void adoption_free(struct manager *manager);
  * Starts the periodic check for other programs that manage the same disks. Leaves *@out NULL if
  * there is no check function or the data plane does not support the check.
  */
-int neighbours_new(struct manager *manager, struct neighbours **out, struct fault *fault);
+int conflict_monitor_new(struct manager *manager, struct neighbours **out, struct fault *fault);
 /** Accepts NULL. */
-void neighbours_free(struct neighbours *neighbours);
+void conflict_monitor_free(struct neighbours *neighbours);

@@ -21,15 +21,15 @@
 /* ---- end of an event loop iteration ---- */
 
 /* Passes completed path probes and settled nexuses from maps/ to sessions/. */
-static void tell_sessions(struct manager *manager)
+static void notify_sessions(struct manager *manager)
 {
 	while (!list_empty(&manager->probed_paths)) {
 		struct path *path = list_first(&manager->probed_paths, struct path, probed);
 
 		list_remove(&path->probed);
 		if (path->map)
-			map_silence_on_probe(&path->map->silence, manager_now_ms(manager));
-		proof_on_path(path);
+			map_timeout_on_probe(&path->map->silence, manager_now_ms(manager));
+		write_drain_on_path_probed(path);
 	}
 	while (!list_empty(&manager->settled_nexuses)) {
 		struct nexus *nexus = list_first(&manager->settled_nexuses, struct nexus, settled);
@@ -44,13 +44,13 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 {
 	struct manager *manager = owner;
 
-	tell_sessions(manager);
-	doubts_ask(manager);
-	gather_check(manager);
-	while (proofs_reconcile_next(manager))
-		if (loop_turn_over(manager->setup.event))
+	notify_sessions(manager);
+	lun_revalidate_run(manager);
+	map_settle_check(manager);
+	while (write_drains_reconcile_next(manager))
+		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
-	units_end(manager); /* no table refers to them any more */
+	lun_deletions_run(manager); /* no table refers to them any more */
 	adoption_check(manager);
 	/*
 	 * A client expects the maps to exist when its login completes, so delay replies while new
@@ -58,8 +58,8 @@ static int on_settle(sd_event_source *source, int fd, uint32_t events, void *own
 	 */
 	commands_flush(manager, manager->records_pending == 0 &&
 					list_empty(&manager->gathering.maps));
-	while (portal_answers_take(manager))
-		if (loop_turn_over(manager->setup.event))
+	while (portal_results_apply_batch(manager))
+		if (time_slice_expired(manager->setup.event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 	return 0;
 }
@@ -68,16 +68,16 @@ static int on_trim(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
 
-	manager->bring_ups = 0;
+	manager->inits_since_trim = 0;
 	malloc_trim(0);
 	return 0;
 }
 
-static int on_copy(sd_event_source *source, uint64_t usec, void *owner)
+static int on_backup_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
 
-	store_keep_copy(manager->setup.store);
+	store_backup(manager->setup.store);
 	return 0;
 }
 
@@ -108,27 +108,27 @@ static void init_lists(struct manager *manager)
 	list_init(&manager->refusals);
 	list_init(&manager->map_records);
 	list_init(&manager->known);
-	list_init(&manager->unit_records);
-	list_init(&manager->unit_attaches);
-	list_init(&manager->unit_detaches);
-	list_init(&manager->ended_units);
+	list_init(&manager->lun_records);
+	list_init(&manager->lun_attaches);
+	list_init(&manager->lun_detaches);
+	list_init(&manager->ended_luns);
 	list_init(&manager->logouts);
-	list_init(&manager->wish_steps);
-	list_init(&manager->proofs);
+	list_init(&manager->config_steps);
+	list_init(&manager->write_drains);
 	list_init(&manager->tasks);
-	list_init(&manager->scsi_passes);
+	list_init(&manager->scsi_passthroughs);
 	known_hosts_init(&manager->hosts);
 	hash_init(&manager->targets_by_name);
 	hash_init(&manager->shared_options);
 	hash_init(&manager->maps_by_id);
-	hash_init(&manager->maps_by_unit);
-	hash_init(&manager->waiting_by_unit);
+	hash_init(&manager->maps_by_lun);
+	hash_init(&manager->waiting_by_lun);
 	hash_init(&manager->records_by_wwid);
 	hash_init(&manager->records_by_name);
 	hash_init(&manager->records_by_alias);
 	hash_init(&manager->records_by_shown);
-	hash_init(&manager->known_by_wwid);
-	hash_init(&manager->unit_records_by_lun);
+	hash_init(&manager->boot_maps_by_wwid);
+	hash_init(&manager->lun_records_by_lun);
 }
 
 static void read_config(struct manager *manager)
@@ -178,7 +178,7 @@ static void load_session_numbers(struct manager *manager, const struct store_ima
 	for (size_t i = 0; i < image->session_number_count; i++)
 		isids_renumber(manager->isids, &image->session_numbers[i]);
 	for (size_t i = 0; i < image->isid_count; i++)
-		nexus_promise_id(manager,
+		nexus_reserve_id(manager,
 				 isids_number(manager->isids, image->isids[i].target_name, image->isids[i].slot));
 }
 
@@ -207,27 +207,27 @@ static int load(struct manager *manager, struct fault *fault)
 	if (code == 0)
 		code = map_records_load(manager, &image, fault);
 	if (code == 0)
-		code = unit_records_load(manager, &image, fault);
-	map_records_read_wishes(manager);
+		code = lun_records_load(manager, &image, fault);
+	map_records_link_config(manager);
 	if (code == 0)
-		code = known_load(manager, fault);
+		code = boot_maps_load(manager, fault);
 	if (code == 0)
 		code = logins_load(manager, &image, fault);
 	if (code == 0) {
 		targets_load_spellings(manager, &image);
-		proofs_recall(manager, &image);
+		crash_recovery_start(manager, &image);
 		adoption_begin(manager);
 		code = logins_start(manager, &image, fault);
 	}
-	manager->node.secret_before.length = 0;
+	manager->node.previous_target_secret.length = 0;
 	store_image_free(&image);
 	if (code < 0)
 		return code;
-	manager_copy_later(manager);
+	manager_schedule_backup(manager);
 	ipsec_drop_plain(manager);
 	list_for_each(portal, &manager->portals, node)
 		portal_discover(portal, NULL);
-	wishes_start(manager);
+	reconcile_at_startup(manager);
 	return 0;
 }
 
@@ -255,13 +255,13 @@ int manager_open(const struct manager_setup *setup, struct manager **out, struct
 	if (code >= 0)
 		code = timer_new(setup->event, on_trim, manager, &manager->trim, fault);
 	if (code == 0)
-		code = timer_new(setup->event, on_copy, manager, &manager->copy, fault);
+		code = timer_new(setup->event, on_backup_timer, manager, &manager->copy, fault);
 	if (code == 0)
 		code = open_plane(manager, fault);
 	if (code == 0)
 		code = load(manager, fault);
 	if (code == 0)
-		code = neighbours_new(manager, &manager->neighbours, fault);
+		code = conflict_monitor_new(manager, &manager->neighbours, fault);
 	if (code < 0) {
 		manager_close(manager);
 		return code;
@@ -296,20 +296,20 @@ static void free_objects(struct manager *manager)
 	while (!list_empty(&manager->targets))
 		target_free(list_first(&manager->targets, struct target, node));
 	map_records_free(manager);
-	unit_records_free(manager);
+	lun_records_free(manager);
 	hash_clear(&manager->targets_by_name);
 	hash_clear(&manager->shared_options);
 	hash_clear(&manager->maps_by_id);
-	hash_clear(&manager->maps_by_unit);
-	hash_clear(&manager->waiting_by_unit);
+	hash_clear(&manager->maps_by_lun);
+	hash_clear(&manager->waiting_by_lun);
 }
 
 static void cancel_logins(struct manager *manager)
 {
 	struct session *session;
 
-	proofs_free(manager);
-	questions_free(manager);
+	write_drains_free(manager);
+	discovery_oneshots_free(manager);
 	pings_free(manager);
 	list_for_each(session, &manager->sessions, node)
 		session_cancel_login(session);
@@ -321,7 +321,7 @@ void manager_close(struct manager *manager)
 		return;
 	manager->closing = true;
 	if (manager->events && manager->plane)
-		proofs_close_nexuses(manager);
+		crash_recovery_shutdown(manager);
 	if (manager->events)
 		cancel_logins(manager); /* before the data plane closes: some logins use it */
 	if (manager->plane)
@@ -330,23 +330,23 @@ void manager_close(struct manager *manager)
 		free_objects(manager);
 	ipsec_free(manager);
 	adoption_free(manager);
-	known_free(manager);
-	neighbours_free(manager->neighbours);
-	units_free(manager);
-	unit_attaches_free(manager);
-	unit_detaches_free(manager);
+	boot_maps_free(manager);
+	conflict_monitor_free(manager->neighbours);
+	lun_deletions_free(manager);
+	lun_attaches_free(manager);
+	lun_detaches_free(manager);
 	logouts_free(manager);
 	tasks_free(manager);
 	scsi_passes_free(manager);
 	commands_free(manager);
-	wishes_free_steps(manager);
+	reconcile_free_steps(manager);
 	removed_free(manager);
 	sd_event_source_disable_unref(manager->settle);
 	sd_event_source_disable_unref(manager->trim);
 	sd_event_source_disable_unref(manager->copy);
 	sd_event_source_disable_unref(manager->gathering.timer);
 	sd_event_source_disable_unref(manager->devices_timer);
-	sd_event_source_disable_unref(manager->calm_timer);
+	sd_event_source_disable_unref(manager->quiet_timer);
 	isids_free(manager->isids);
 	known_hosts_clear(&manager->hosts);
 	events_free(manager->events);
@@ -363,17 +363,17 @@ void manager_reconfigure(struct manager *manager, const struct config *config)
 
 	manager->setup.config = config;
 	read_config(manager);
-	map_records_read_wishes(manager);
+	map_records_link_config(manager);
 	node_reload_secrets(manager);
 	node_ids_read(manager);
 	list_for_each(session, &manager->sessions, node) {
 		session_retime(session);
 		if (session->nexus.number != 0)
-			doubt_listen(&session->nexus);
+			lun_revalidate_arm_poll(&session->nexus);
 	}
 	list_for_each(map, &manager->maps, node) {
 		map_read_config(map);
-		no_path_spare(map);
+		no_path_restart_timeout(map);
 		map_touch(map);
 	}
 	map_place_again(manager);

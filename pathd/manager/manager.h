@@ -55,15 +55,15 @@ struct system_maps;
  */
 typedef int (*manager_ids_fn)(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);
 
-#define MANAGER_NEIGHBOURS 2
+#define MANAGER_CONFLICTS_MAX 2
 
 /**
  * Checks for other programs that manage disks on this host, like conflict_check_services(). The
  * entry of each program that interferes with the maps gets -EBUSY and one sentence with the problem
  * and the fix. The other entries have code 0. May block.
  */
-typedef void (*manager_neighbours_fn)(bool beside_multipathd,
-				      struct fault found[MANAGER_NEIGHBOURS]);
+typedef void (*manager_conflicts_fn)(bool beside_multipathd,
+				      struct fault found[MANAGER_CONFLICTS_MAX]);
 
 /** The manager's dependencies. All of them must outlive the manager. */
 struct manager_setup {
@@ -80,8 +80,8 @@ struct manager_setup {
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
-	manager_ids_fn ask_ids; /* used with ids-from=corosync */
-	manager_neighbours_fn ask_neighbours; /* NULL: no conflict check */
+	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
+	manager_conflicts_fn check_conflicts; /* NULL: no conflict check */
 };
 
 /**
@@ -126,7 +126,7 @@ struct manager_reply;
  * failed part and retried by the next call. Objects that were created by commands are kept. Reports
  * one part per change.
  */
-int manager_fulfil(struct manager *manager, const struct manager_reply *reply, struct fault *fault);
+int manager_apply_config(struct manager *manager, const struct manager_reply *reply, struct fault *fault);
 
 /* ---- replies of asynchronous commands ---- */
 
@@ -158,14 +158,14 @@ struct manager_reply {
  * manager_cancel_replies - cancel all pending replies with this @owner, for a client that has
  * disconnected. The commands themselves continue.
  */
-void manager_forget(struct manager *manager, const void *owner);
+void manager_cancel_replies(struct manager *manager, const void *owner);
 
 /**
  * manager_on_config - record the result of reading the configuration files.
  * @error: reported as an event, and shown in the status until a call with NULL clears it
  * @fallback: text that describes which settings apply instead
  */
-void manager_on_config(struct manager *manager, const struct fault *mistake, const char *counts);
+void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback);
 
 /* ---- login options ---- */
 
@@ -303,13 +303,13 @@ int manager_login(struct manager *manager, const char *target, const char *const
 		  const struct manager_reply *reply, struct fault *fault);
 
 /** Selects sessions. NULL fields match any session. At least one must be set unless ->all is. */
-struct manager_which {
+struct manager_session_selector {
 	const char *target;
 	const char *portal;
 	bool has_session;
 	uint32_t session_id; /* valid if has_session */
 	bool all;
-	bool spares_users; /* logout: remove no path at all from a map that is or may be in use */
+	bool keep_used_paths; /* logout: remove no path at all from a map that is or may be in use */
 };
 
 /**
@@ -321,11 +321,11 @@ struct manager_which {
  * first check for users, the error is delivered through @reply. When all sessions are selected,
  * only those that such a map needs stay logged in. Reports one part per session.
  */
-int manager_logout(struct manager *manager, const struct manager_which *which, bool force,
+int manager_logout(struct manager *manager, const struct manager_session_selector *which, bool force,
 		   const struct manager_reply *reply, struct fault *fault);
 
 /** manager_rescan - send REPORT LUNS and probe the LUNs again. Reports one part per session. */
-int manager_rescan(struct manager *manager, const struct manager_which *which,
+int manager_rescan(struct manager *manager, const struct manager_session_selector *which,
 		   const struct manager_reply *reply, struct fault *fault);
 
 /** manager_session_drop - close the connection and let it reconnect, for tests and recovery. */
@@ -392,13 +392,13 @@ int manager_reset_stats(struct manager *manager, const char *map, struct fault *
  * Fails with -EBUSY while the LUN is present. Without @force, it also does so if this node has a
  * reservation key on the LUN, is fenced from it, or has a fence pending there.
  */
-int manager_map_forget(struct manager *manager, const char *map, bool force,
+int manager_map_purge(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault);
 
 /* ---- individual LUNs ---- */
 
 /** Identifies a LUN, either by its map or by target and LUN number. */
-struct manager_unit {
+struct manager_lun {
 	const char *map; /* name, alias or WWID; NULL: use ->target and ->lun */
 	const char *target;
 	uint32_t lun;
@@ -417,7 +417,7 @@ struct manager_unit {
  * - -ECANCELED: a later detach cancelled it
  * - -EALREADY: the timeout expired while waiting for earlier detaches
  */
-int manager_unit_attach(struct manager *manager, const struct manager_unit *unit, uint32_t paths,
+int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
@@ -430,14 +430,14 @@ int manager_unit_attach(struct manager *manager, const struct manager_unit *unit
  * - -ETIMEDOUT: the LUN is detached, but the kernel has not removed all of its disks yet
  * - -ENOTCONN: nothing is known about the target
  */
-int manager_unit_detach(struct manager *manager, const struct manager_unit *unit, bool force,
+int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault);
 
 /**
  * manager_lun_map - return the WWID of an attached LUN's map, or NULL if it has none. The string is
  * valid during this event loop iteration.
  */
-const char *manager_unit_map(struct manager *manager, const struct manager_unit *unit,
+const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
 			     struct fault *fault);
 
 /**

@@ -16,42 +16,42 @@
 #include "pathd/state/pool.h"
 #include "timer.h"
 
-#define LOOK_MS 5000 /* our limit: interval between two batches of maps */
-#define PARTS 10     /* batches per conflict check: a full cycle takes under a minute */
+#define CHECK_INTERVAL_MS 5000 /* our limit: interval between two batches of maps */
+#define BATCHES 10     /* batches per conflict check: a full cycle takes under a minute */
 
 /* Owned by the pool job, because reading process information can block the thread. */
-struct question {
+struct check_job {
 	struct pool_job job;
-	manager_neighbours_fn ask;
+	manager_conflicts_fn check;
 	bool beside_multipathd;
 	struct neighbours *neighbours; /* NULL: the monitor has been freed */
-	struct fault found[MANAGER_NEIGHBOURS];
+	struct fault found[MANAGER_CONFLICTS_MAX];
 };
 
 struct neighbours {
 	struct manager *manager;
 	sd_event_source *timer;
-	struct question *question; /* in progress, or NULL */
-	unsigned int looks;
+	struct check_job *check_job; /* in progress, or NULL */
+	unsigned int ticks;
 	uint32_t last_map_id; /* the last map of the previous batch */
-	struct fault found[MANAGER_NEIGHBOURS];
+	struct fault found[MANAGER_CONFLICTS_MAX];
 };
 
 static void run(struct pool_job *job)
 {
-	struct question *question = container_of(job, struct question, job);
+	struct check_job *check_job = container_of(job, struct check_job, job);
 
-	question->ask(question->beside_multipathd, question->found);
+	check_job->check(check_job->beside_multipathd, check_job->found);
 }
 
-static void take_answer(struct neighbours *neighbours, const struct question *question)
+static void apply_result(struct neighbours *neighbours, const struct check_job *check_job)
 {
-	for (size_t i = 0; i < MANAGER_NEIGHBOURS; i++) {
-		const struct fault *found = &question->found[i];
+	for (size_t i = 0; i < MANAGER_CONFLICTS_MAX; i++) {
+		const struct fault *found = &check_job->found[i];
 
 		/* Compare only the codes, because the text may contain a PID. */
 		if (found->code < 0 && neighbours->found[i].code == 0)
-			events_tell(neighbours->manager->events, EVENT_NEIGHBOUR,
+			events_report(neighbours->manager->events, EVENT_CONFLICTING_SERVICE,
 				    &(struct event_subject){ MANAGER_EVENT_WARNING, "daemon",
 							     "neighbours", NULL, NULL },
 				    "%s (watch-neighbours = no in [daemon] ends this check)",
@@ -62,32 +62,32 @@ static void take_answer(struct neighbours *neighbours, const struct question *qu
 
 static void on_done(struct pool_job *job)
 {
-	cleanup(freep) struct question *question = container_of(job, struct question, job);
+	cleanup(freep) struct check_job *check_job = container_of(job, struct check_job, job);
 
-	if (!question->neighbours)
+	if (!check_job->neighbours)
 		return;
-	question->neighbours->question = NULL;
+	check_job->neighbours->check_job = NULL;
 	if (!job->cancelled)
-		take_answer(question->neighbours, question);
+		apply_result(check_job->neighbours, check_job);
 }
 
-static void ask(struct neighbours *neighbours)
+static void check(struct neighbours *neighbours)
 {
 	const struct manager_setup *setup = &neighbours->manager->setup;
-	struct question *question = neighbours->question ? NULL : calloc(1, sizeof(*question));
+	struct check_job *check_job = neighbours->check_job ? NULL : calloc(1, sizeof(*check_job));
 
-	if (!question)
+	if (!check_job)
 		return;
-	question->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_LANE_ANY };
-	question->ask = setup->ask_neighbours;
-	question->beside_multipathd = setup->config->daemon.beside_multipathd;
-	question->neighbours = neighbours;
-	neighbours->question = question;
-	pool_submit(setup->pool, &question->job);
+	check_job->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	check_job->check = setup->check_conflicts;
+	check_job->beside_multipathd = setup->config->daemon.beside_multipathd;
+	check_job->neighbours = neighbours;
+	neighbours->check_job = check_job;
+	pool_submit(setup->pool, &check_job->job);
 }
 
 /* Rereads the next batch of maps. The list is sorted by map ID. */
-static void look_at_maps(struct neighbours *neighbours)
+static void refresh_next_maps(struct neighbours *neighbours)
 {
 	struct manager *manager = neighbours->manager;
 	const uint32_t after = neighbours->last_map_id;
@@ -97,7 +97,7 @@ static void look_at_maps(struct neighbours *neighbours)
 
 	list_for_each(map, &manager->maps, node)
 		left++;
-	left = (left + PARTS - 1) / PARTS;
+	left = (left + BATCHES - 1) / BATCHES;
 	neighbours->last_map_id = 0; /* start over next time, unless maps remain */
 	list_for_each(map, &manager->maps, node) {
 		if (map->id <= after || !map->published)
@@ -106,7 +106,7 @@ static void look_at_maps(struct neighbours *neighbours)
 			neighbours->last_map_id = last;
 			return;
 		}
-		manager->setup.plane_ops->map_look(manager->plane, map->id);
+		manager->setup.plane_ops->map_refresh_clients(manager->plane, map->id);
 		last = map->id;
 	}
 }
@@ -117,22 +117,22 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	const bool wanted = neighbours->manager->setup.config->daemon.neighbours;
 
 	if (wanted) {
-		look_at_maps(neighbours);
-		if (neighbours->looks++ % PARTS == 0)
-			ask(neighbours);
+		refresh_next_maps(neighbours);
+		if (neighbours->ticks++ % BATCHES == 0)
+			check(neighbours);
 	} else {
 		memset(neighbours->found, 0, sizeof(neighbours->found));
 	}
-	timer_set_about(neighbours->timer, manager_now_ms(neighbours->manager) + LOOK_MS,
-			LOOK_MS / 10);
+	timer_set_with_slack(neighbours->timer, manager_now_ms(neighbours->manager) + CHECK_INTERVAL_MS,
+			CHECK_INTERVAL_MS / 10);
 	return 0;
 }
 
-int neighbours_new(struct manager *manager, struct neighbours **out, struct fault *fault)
+int conflict_monitor_new(struct manager *manager, struct neighbours **out, struct fault *fault)
 {
 	cleanup(freep) struct neighbours *neighbours = NULL;
 
-	if (!manager->setup.ask_neighbours || !manager->setup.plane_ops->map_look)
+	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->map_refresh_clients)
 		return 0;
 	neighbours = calloc(1, sizeof(*neighbours));
 	if (!neighbours)
@@ -145,20 +145,20 @@ int neighbours_new(struct manager *manager, struct neighbours **out, struct faul
 	return 0;
 }
 
-void neighbours_free(struct neighbours *neighbours)
+void conflict_monitor_free(struct neighbours *neighbours)
 {
 	if (!neighbours)
 		return;
-	if (neighbours->question)
-		neighbours->question->neighbours = NULL;
+	if (neighbours->check_job)
+		neighbours->check_job->neighbours = NULL;
 	sd_event_source_disable_unref(neighbours->timer);
 	free(neighbours);
 }
 
-void manager_visit_neighbours(const struct manager *manager,
+void manager_visit_conflicts(const struct manager *manager,
 			      void (*visit)(void *owner, const char *text), void *owner)
 {
-	for (size_t i = 0; manager->neighbours && i < MANAGER_NEIGHBOURS; i++)
+	for (size_t i = 0; manager->neighbours && i < MANAGER_CONFLICTS_MAX; i++)
 		if (manager->neighbours->found[i].code < 0)
 			visit(owner, manager->neighbours->found[i].text);
 }

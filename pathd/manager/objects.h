@@ -22,13 +22,13 @@ struct manager_node {
 	char name[ISCSI_NAME_SIZE];
 	enum manager_name_source source;
 	struct store_node stored;
-	struct kept_name *names; /* current and former names; see node_keep_name() */
+	struct kept_name *names; /* current and former names; see node_intern_name() */
 	struct store_node planned; /* ->stored with the pending changes applied */
 	unsigned int changing;     /* number of changes being stored, in order */
 	struct secret_sealed discovery_secret; /* from pathd.conf; length 0: none */
 	struct secret_sealed target_secret;    /* from pathd.conf; length 0: none */
 	/* ->target_secret of the previous run; set only during startup */
-	struct secret_sealed secret_before;
+	struct secret_sealed previous_target_secret;
 	struct secrets_job *reading;           /* rereads both secrets after a reload; or NULL */
 };
 
@@ -74,11 +74,11 @@ struct manager {
 	unsigned int placed;     /* progress counter: paths added to a map or given their key */
 	sd_event_source *settle; /* reconciles maps and replies to commands */
 	sd_event_source *trim;   /* timer for malloc_trim() */
-	unsigned int bring_ups;  /* session initializations since the last trim */
+	unsigned int inits_since_trim;  /* session initializations since the last trim */
 	sd_event_source *copy;   /* timer for the state database backup */
 	struct list commands;
 	struct list portals;
-	struct list answers; /* struct portal_answer: discovery results being applied */
+	struct list answers; /* struct portal_result: discovery results being applied */
 	struct list questions; /* struct question: one-shot discoveries */
 	struct list pings;
 	struct list ipsec_portals;
@@ -107,16 +107,16 @@ struct manager {
 	struct list settled_nexuses;
 	struct list maps;
 	struct hash maps_by_id;
-	struct hash maps_by_unit;
+	struct hash maps_by_lun;
 	/* paths of LUNs that get a map only once they have a second path */
-	struct hash waiting_by_unit;
+	struct hash waiting_by_lun;
 	struct list dirty_maps;
 	struct list awaited_maps; /* maps whose devices may not exist yet */
 	/*
 	 * shortens extended timeouts after a quiet period (sessions/silence.c); created on first
 	 * use
 	 */
-	sd_event_source *calm_timer;
+	sd_event_source *quiet_timer;
 	/* polls ->awaited_maps while a command waits; created on first use */
 	sd_event_source *devices_timer;
 	struct list refusals;
@@ -127,25 +127,25 @@ struct manager {
 	struct hash records_by_shown;
 	struct map_numbers map_numbers;
 	struct list known; /* maps that are created at boot; see maps/known.c */
-	struct hash known_by_wwid;
+	struct hash boot_maps_by_wwid;
 	struct known_writer *known_writer; /* NULL: the boot maps file is not being written */
-	struct list unit_records;
-	struct hash unit_records_by_lun;
+	struct list lun_records;
+	struct hash lun_records_by_lun;
 	uint64_t inquiries; /* sequence number of the last WWID check for an attach or flush */
-	struct list unit_attaches; /* attach commands in progress */
-	struct list unit_detaches; /* detach commands in progress */
-	struct list ended_units;
+	struct list lun_attaches; /* attach commands in progress */
+	struct list lun_detaches; /* detach commands in progress */
+	struct list ended_luns;
 	struct list logouts; /* logouts that wait for maps to be closed */
-	struct list wish_steps; /* commands that apply the configuration files */
-	char config_mistake[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */
+	struct list config_steps; /* commands that apply the configuration files */
+	char config_error_text[FAULT_TEXT_MAX]; /* error in the configuration files; "": none */
 	struct list removed; /* recently removed names; see removed.h */
 	size_t removed_count;
-	struct list proofs;
-	unsigned int proofs_recalled; /* drains for crash recovery, which maps wait for */
+	struct list write_drains;
+	unsigned int recovery_drains; /* drains for crash recovery, which maps wait for */
 	/* reinstate-timeout for LUNs that crash recovery cannot query; or NULL */
-	sd_event_source *unasked_timer;
+	sd_event_source *unlisted_luns_timer;
 	struct list tasks;
-	struct list scsi_passes; /* outstanding SCSI passthrough commands */
+	struct list scsi_passthroughs; /* outstanding SCSI passthrough commands */
 	struct dsm_path_config path_config; /* for paths that have no map */
 	bool doubted; /* some nexus needs its LUNs revalidated */
 	unsigned int records_pending; /* maps whose record is being stored */
@@ -153,7 +153,7 @@ struct manager {
 	uint32_t last_session_id;
 	uint8_t ids_used[PLANE_SESSIONS_MAX / 8]; /* bitmap of session IDs used since startup */
 	/* bitmap of IDs that sessions had in an earlier run */
-	uint8_t ids_promised[PLANE_SESSIONS_MAX / 8];
+	uint8_t ids_reserved[PLANE_SESSIONS_MAX / 8];
 	uint32_t last_nexus;
 	uint32_t last_target;
 	uint32_t last_portal;

@@ -7,7 +7,7 @@
 
 #include "manager.h"
 
-struct manager_ping_answer {
+struct manager_ping_result {
 	const char *portal;    /* the portal that responded; differs after a redirect */
 	uint64_t time_us;      /* for name lookup, connect and login */
 	const char *local;     /* local address; "" if the login was rejected */
@@ -16,7 +16,7 @@ struct manager_ping_answer {
 };
 
 /** @fault is set if there was no iSCSI response. Otherwise @answer is valid during the call. */
-typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_answer *answer,
+typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_result *answer,
 				const struct fault *fault);
 
 /**

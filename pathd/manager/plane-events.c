@@ -5,9 +5,9 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
-#define PORT_SCAN_PAUSE_MS 10     /* the LUNs of a port appear and disappear together */
-#define SESSION_SCAN_PAUSE_MS 1000
-#define FULL_TOLD_MS 60000 /* our limit: minimum interval between client limit events of a map */
+#define PORT_SCAN_DELAY_MS 10     /* the LUNs of a port appear and disappear together */
+#define SESSION_SCAN_DELAY_MS 1000
+#define CLIENT_LIMIT_EVENT_MS 60000 /* our limit: minimum interval between client limit events of a map */
 
 /* ---- sessions ---- */
 
@@ -20,7 +20,7 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 	if (session)
 		session_on_down(session, nexus, reason, fault);
 	else if (port && port->number == nexus)
-		scsi_port_end(container_of(port, struct scsi_port, nexus),
+		scsi_port_remove(container_of(port, struct scsi_port, nexus),
 			      fault ? fault->text : "it has ended");
 }
 
@@ -33,20 +33,20 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 		session_on_async(session, async);
 }
 
-static void on_session_doubted(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
 {
 	struct nexus *nexus = nexus_by_id(owner, session_id);
 
 	if (nexus)
-		doubt_begin(nexus, doubts);
+		lun_revalidate_begin(nexus, doubts);
 }
 
-static void on_session_unheld(void *owner, uint32_t session_id, const struct fault *fault)
+static void on_session_hold_failed(void *owner, uint32_t session_id, const struct fault *fault)
 {
 	const struct session *session = session_by_id(owner, session_id);
 
 	if (session)
-		proof_on_unheld(session, fault);
+		write_drain_on_hold_failed(session, fault);
 }
 
 static void on_nexus_found(void *owner, const struct plane_found *found)
@@ -67,22 +67,22 @@ static void on_nexus_luns(void *owner, uint32_t session_id)
 		return;
 	switch (nexus->kind) {
 	case NEXUS_ISCSI:
-		if (nexus->only_wanted) {
-			units_follow_disks(nexus);
+		if (nexus->manual_scan) {
+			luns_sync_disks(nexus);
 		} else if (nexus->state == MANAGER_SESSION_UP) {
-			units_follow_removed(nexus);
-			nexus_scan_later(nexus, SESSION_SCAN_PAUSE_MS);
+			luns_sync_removed(nexus);
+			nexus_scan_later(nexus, SESSION_SCAN_DELAY_MS);
 		}
 		break;
 	case NEXUS_SCSI:
-		nexus_scan_later(nexus, PORT_SCAN_PAUSE_MS);
+		nexus_scan_later(nexus, PORT_SCAN_DELAY_MS);
 		break;
 	}
 }
 
 /* ---- paths ---- */
 
-static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			    const struct dsm_rule *rule)
 {
 	const struct map *map = map_by_id(owner, map_id);
@@ -116,7 +116,7 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 
 /* ---- maps ---- */
 
-static void on_map_starved(void *owner, uint32_t map_id, bool starved)
+static void on_map_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
 	struct map *map = map_by_id(owner, map_id);
 
@@ -157,26 +157,26 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 	if (!map)
 		return;
 	if (!why) {
-		refusal_end(&map->full);
+		refusal_clear(&map->full);
 		return;
 	}
-	refusal_keep(owner, &map->full, EVENT_MAP_CROWDED, "map", map->record->stored.name, why,
+	refusal_set(owner, &map->full, EVENT_MAP_CLIENT_LIMIT, "map", map->record->stored.name, why,
 		     "end clients that nobody needs, or set a greater number there and start pathd anew");
-	if (map->full_told_ms != 0 && now_ms < map->full_told_ms + FULL_TOLD_MS)
+	if (map->client_limit_event_ms != 0 && now_ms < map->client_limit_event_ms + CLIENT_LIMIT_EVENT_MS)
 		return;
-	map->full_told_ms = now_ms;
-	events_tell(map->manager->events, EVENT_MAP_CROWDED,
+	map->client_limit_event_ms = now_ms;
+	events_report(map->manager->events, EVENT_MAP_CLIENT_LIMIT,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", map->record->stored.name,
 					     NULL, NULL },
 		    "clients are turned away: %s", why);
 }
 
-static void on_map_trouble(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct map *map = map_by_id(owner, map_id);
 
 	if (map)
-		map_on_trouble(map, fault);
+		map_on_load_error(map, fault);
 }
 
 static void on_map_shared(void *owner, uint32_t map_id, const struct fault *fault)
@@ -184,18 +184,18 @@ static void on_map_shared(void *owner, uint32_t map_id, const struct fault *faul
 	struct map *map = map_by_id(owner, map_id);
 
 	if (map)
-		map_on_shared(map, fault);
+		map_on_outside_user(map, fault);
 }
 
-static void on_map_kept(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_map_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	struct map *map = map_by_id(owner, map_id);
-	struct fault told = *fault;
+	struct fault error = *fault;
 
 	if (!map || !map->removing)
 		return;
-	map_on_kept(map, &told);
-	logout_on_map(map, &told);
+	map_on_remove_failed(map, &error);
+	logout_on_map(map, &error);
 }
 
 static void on_map_gone(void *owner, uint32_t map_id)
@@ -204,7 +204,7 @@ static void on_map_gone(void *owner, uint32_t map_id)
 
 	if (!map || !map->removing)
 		return;
-	map_on_gone(map);
+	map_on_removed(map);
 	logout_on_map(map, NULL);
 }
 
@@ -222,18 +222,18 @@ static void on_map_vanished(void *owner, uint32_t map_id)
 const struct plane_events manager_plane_events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
-	.session_doubted = on_session_doubted,
-	.path_verdict = on_path_verdict,
-	.map_starved = on_map_starved,
+	.session_luns_suspect = on_session_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
-	.map_trouble = on_map_trouble,
+	.map_load_error = on_map_load_error,
 	.map_shared = on_map_shared,
-	.map_kept = on_map_kept,
+	.map_remove_failed = on_map_remove_failed,
 	.map_gone = on_map_gone,
 	.map_vanished = on_map_vanished,
-	.session_unheld = on_session_unheld,
+	.session_hold_failed = on_session_hold_failed,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,

@@ -28,7 +28,7 @@ static struct removed *find(const struct manager *manager, const char *noun, con
 	return NULL;
 }
 
-static void forget(struct manager *manager, struct removed *removed)
+static void free_entry(struct manager *manager, struct removed *removed)
 {
 	manager->removed_count--;
 	list_remove(&removed->node);
@@ -40,7 +40,7 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 	struct removed *removed = find(manager, noun, name);
 
 	if (removed)
-		forget(manager, removed);
+		free_entry(manager, removed);
 	removed = malloc(sizeof(*removed) + strlen(name) + 1);
 	if (!removed)
 		return; /* removing the name again will then be an error */
@@ -48,7 +48,7 @@ void removed_note(struct manager *manager, const char *noun, const char *name)
 	strcpy(removed->name, name);
 	list_append(&manager->removed, &removed->node);
 	if (++manager->removed_count > REMOVED_MAX)
-		forget(manager, list_first(&manager->removed, struct removed, node));
+		free_entry(manager, list_first(&manager->removed, struct removed, node));
 }
 
 bool removed_before(const struct manager *manager, const char *noun, const char *name)
@@ -59,10 +59,10 @@ bool removed_before(const struct manager *manager, const char *noun, const char 
 void removed_free(struct manager *manager)
 {
 	while (!list_empty(&manager->removed))
-		forget(manager, list_first(&manager->removed, struct removed, node));
+		free_entry(manager, list_first(&manager->removed, struct removed, node));
 }
 
-void removed_offer(struct removed_others *others, const char *name)
+void removed_suggest(struct removed_suggestions *others, const char *name)
 {
 	const size_t length = strlen(others->text);
 
@@ -73,16 +73,16 @@ void removed_offer(struct removed_others *others, const char *name)
 		others->left_out++;
 }
 
-int removed_answer(struct manager *manager, const struct manager_reply *reply, const char *noun,
-		   const char *name, const struct removed_others *others, enum cause cause,
+int removed_reply(struct manager *manager, const struct manager_reply *reply, const char *noun,
+		   const char *name, const struct removed_suggestions *others, enum cause cause,
 		   struct fault *fault)
 {
 	char more[32] = "";
 
 	if (removed_before(manager, noun, name))
-		return command_unneeded(manager, reply, name, "was removed already", fault);
+		return command_reply_unchanged(manager, reply, name, "was removed already", fault);
 	if (others->left_out > 0)
 		snprintf(more, sizeof(more), " and %zu more", others->left_out);
-	return fault_because(fault, cause, -ENOENT, "there is no %s %.100s%s%s%s", noun, name,
+	return fault_set_cause(fault, cause, -ENOENT, "there is no %s %.100s%s%s%s", noun, name,
 			     *others->text ? "; there are: " : ", nor any other", others->text, more);
 }

@@ -18,12 +18,12 @@ bool removed_before(const struct manager *manager, const char *noun, const char 
 void removed_free(struct manager *manager);
 
 /** A list of the existing names, for an error message. */
-struct removed_others {
+struct removed_suggestions {
 	char text[180];
 	size_t left_out; /* names that did not fit */
 };
 
-void removed_offer(struct removed_others *others, const char *name);
+void removed_suggest(struct removed_suggestions *others, const char *name);
 
 /**
  * removed_reply - handle a command to remove @name, which does not exist.
@@ -31,6 +31,6 @@ void removed_offer(struct removed_others *others, const char *name);
  * If it was removed earlier, returns 0 and reports through @reply that nothing changed. Otherwise
  * returns -ENOENT, and @fault lists @others.
  */
-int removed_answer(struct manager *manager, const struct manager_reply *reply, const char *noun,
-		   const char *name, const struct removed_others *others, enum cause cause,
+int removed_reply(struct manager *manager, const struct manager_reply *reply, const char *noun,
+		   const char *name, const struct removed_suggestions *others, enum cause cause,
 		   struct fault *fault);

@@ -43,14 +43,14 @@ static inline uint64_t manager_ids_key(const struct manager_node_ids *ids)
 int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t node_id,
 			 const struct manager_reply *reply, struct fault *fault);
 
-struct manager_reservation_order {
+struct manager_reservation_request {
 	const char *map; /* name, alias or WWID; NULL: all maps protected by reservations */
-	struct dsm_reservation_order order;
+	struct dsm_reservation_request order;
 	const char *who; /* the requester, for the log; NULL: unknown */
 	/*
 	 * resumes the pending fence that was requested at this time (since 1970); 0: a new request
 	 */
-	uint64_t ordered_us;
+	uint64_t requested_us;
 };
 
 /**
@@ -68,7 +68,7 @@ struct manager_reservation_order {
  * - -EALREADY: a request is already running on the map
  */
 int manager_reservation_change(struct manager *manager,
-			       const struct manager_reservation_order *order,
+			       const struct manager_reservation_request *order,
 			       const struct manager_reply *reply, struct fault *fault);
 
 struct store_fence;

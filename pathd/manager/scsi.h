@@ -24,7 +24,7 @@ struct manager_scsi_command {
 	bool force; /* allow commands that may modify the LUN */
 };
 
-struct manager_scsi_answer {
+struct manager_scsi_response {
 	uint8_t status; /* enum scsi_status */
 	const uint8_t *sense;
 	size_t sense_length;
@@ -33,7 +33,7 @@ struct manager_scsi_answer {
 };
 
 /** @fault is set if there was no response. Otherwise @answer is valid during the call. */
-typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_answer *answer,
+typedef void (*manager_scsi_fn)(void *owner, const struct manager_scsi_response *answer,
 				const struct fault *fault);
 
 /**

@@ -10,10 +10,10 @@
 #include "pathd/log.h"
 #include "timer.h"
 
-#define TRIM_BRING_UPS 32  /* session initializations that make a trim worthwhile */
+#define TRIM_AFTER_INITS 32  /* session initializations that make a trim worthwhile */
 #define TRIM_QUIET_MS 1000 /* delay after the last of them */
 /* Our limit. The delay keeps a change that crashes the daemon at every start out of the backup. */
-#define COPY_AFTER_MS 600000
+#define BACKUP_DELAY_MS 600000
 
 uint64_t manager_now_ms(struct manager *manager)
 {
@@ -30,30 +30,30 @@ void manager_settle_soon(struct manager *manager)
  * A login and the probes of its LUNs briefly need 60 KiB. After a thousand of them, the heap is
  * fragmented and stays at its peak size until malloc_trim() returns the free pages.
  */
-void manager_trim_later(struct manager *manager)
+void manager_schedule_trim(struct manager *manager)
 {
-	if (++manager->bring_ups >= TRIM_BRING_UPS)
+	if (++manager->inits_since_trim >= TRIM_AFTER_INITS)
 		timer_set(manager->trim, manager_now_ms(manager) + TRIM_QUIET_MS);
 }
 
-void manager_on_config(struct manager *manager, const struct fault *mistake, const char *counts)
+void manager_on_config(struct manager *manager, const struct fault *error, const char *fallback)
 {
-	snprintf(manager->config_mistake, sizeof(manager->config_mistake), "%s", mistake ? mistake->text : "");
-	if (mistake)
-		events_tell(manager->events, EVENT_CONFIG_REFUSED,
+	snprintf(manager->config_error_text, sizeof(manager->config_error_text), "%s", error ? error->text : "");
+	if (error)
+		events_report(manager->events, EVENT_CONFIG_INVALID,
 			    &(struct event_subject){ MANAGER_EVENT_ERROR, "daemon", "configuration", NULL,
 						     NULL },
-			    "%s; %s", mistake->text, counts);
+			    "%s; %s", error->text, fallback);
 }
 
 /* ---- state database ---- */
 
-void manager_copy_later(struct manager *manager)
+void manager_schedule_backup(struct manager *manager)
 {
-	timer_set_earlier(manager->copy, manager_now_ms(manager) + COPY_AFTER_MS);
+	timer_set_earlier(manager->copy, manager_now_ms(manager) + BACKUP_DELAY_MS);
 }
 
-static void on_stored_unasked(void *owner, int code, const struct fault *fault)
+static void log_store_error(void *owner, int code, const struct fault *fault)
 {
 	if (code < 0)
 		log_line(LOG_LEVEL_ERROR, "the state database did not take a change: %s",
@@ -64,10 +64,10 @@ int manager_store(struct manager *manager, const struct store_change *changes, s
 		  store_done_fn done, void *owner, struct fault *fault)
 {
 	int code = store_submit(manager->setup.store, changes, count,
-				done ? done : on_stored_unasked, owner);
+				done ? done : log_store_error, owner);
 
 	if (code < 0)
 		return fault_set(fault, code, "no memory to keep a change");
-	manager_copy_later(manager);
+	manager_schedule_backup(manager);
 	return 0;
 }

@@ -66,7 +66,7 @@ static inline void timer_set(sd_event_source *timer, uint64_t at_ms)
  * timer_set_with_slack - like timer_set(), but allow the timer to fire up to @slack_ms late, so
  * that several timers can share one wake-up.
  */
-static inline void timer_set_about(sd_event_source *timer, uint64_t at_ms, uint32_t slack_ms)
+static inline void timer_set_with_slack(sd_event_source *timer, uint64_t at_ms, uint32_t slack_ms)
 {
 	sd_event_source_set_time_accuracy(timer, slack_ms > 0 ? slack_ms * 1000ULL :
 								TIMER_ACCURACY_US);
@@ -97,7 +97,7 @@ static inline void timer_stop(sd_event_source *timer)
  * timer_debounce - fire @quiet_ms after the last call, but at most @longest_ms after the first one.
  * *@end_ms stores that deadline between calls.
  */
-static inline void timer_put_off(sd_event_source *timer, uint32_t quiet_ms, uint32_t longest_ms,
+static inline void timer_debounce(sd_event_source *timer, uint32_t quiet_ms, uint32_t longest_ms,
 				 uint64_t *end_ms)
 {
 	const uint64_t now_ms = loop_now_ms(sd_event_source_get_event(timer));

@@ -35,12 +35,12 @@ static void count_maps(const struct manager *manager, struct manager_status *out
 		out->maps_no_path += map_has_no_path(map);
 		out->clients += map->clients;
 		if (reservation_is_fenced(map->reservation)) {
-			const struct store_fence *fence = reservation_suffered(map->reservation);
+			const struct store_fence *fence = reservation_fence_by_peer(map->reservation);
 
 			out->maps_fenced++;
 			out->fenced_map = map->record->stored.name;
 			out->fenced_by = fence ? fence->who : "";
-			out->fenced_us = fence ? fence->ordered_us : 0;
+			out->fenced_us = fence ? fence->requested_us : 0;
 		}
 	}
 }
@@ -77,10 +77,10 @@ void manager_status(struct manager *manager, struct manager_status *out)
 		.persistents = count_list(&manager->login_records),
 		.write_drain_timeouts = events_count(manager->events, EVENT_WRITE_DRAIN_TIMEOUT),
 		.last_event = events_last(manager->events),
-		.config_mistake = manager->config_mistake,
+		.config_error_text = manager->config_error_text,
 	};
-	config_idle(manager->setup.config, out->plane, out->idle_options,
-		    sizeof(out->idle_options));
+	config_ignored_options(manager->setup.config, out->plane, out->ignored_options,
+		    sizeof(out->ignored_options));
 	count_sessions(manager, out);
 	count_maps(manager, out);
 }

@@ -108,7 +108,7 @@ struct manager_map_view {
 	size_t usable_count;
 	struct manager_loss loss;
 	/* paths to controllers that reject I/O because another one owns the LUN */
-	size_t disowned_count;
+	size_t non_owner_count;
 	/* why the data plane could not create the map although it has paths; "": it exists */
 	const char *refusal;
 	bool removed;          /* removed by a command: it has paths but cannot be used */
@@ -135,7 +135,7 @@ void manager_visit_paths(struct manager *manager, const char *map,
  * controllers that do not own the LUN. Maps without a path come first. The views contain no I/O
  * counters.
  */
-void manager_visit_troubled_maps(struct manager *manager, size_t max,
+void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				 void (*visit)(void *owner, const struct manager_map_view *view),
 				 void *owner);
 /** A standing problem, such as a path that was not allowed to join a map. */
@@ -168,7 +168,7 @@ size_t manager_visit_absent_maps(struct manager *manager, size_t max,
  * A login that a configuration file declares, but for which no session exists, not even a failing
  * one.
  */
-struct manager_unmet_login_view {
+struct manager_missing_login_view {
 	const char *target;
 	/* the missing portal if others have sessions; NULL: no session at all */
 	const char *portal;
@@ -177,8 +177,8 @@ struct manager_unmet_login_view {
 	bool known; /* the target has been discovered or added */
 };
 
-void manager_visit_unmet_logins(struct manager *manager,
-				void (*visit)(void *owner, const struct manager_unmet_login_view *view),
+void manager_visit_missing_logins(struct manager *manager,
+				void (*visit)(void *owner, const struct manager_missing_login_view *view),
 				void *owner);
 
 /** Visits up to @max unresolved refusals. */
@@ -192,8 +192,8 @@ int manager_find_map(struct manager *manager, const char *map, uint32_t *map_id,
 struct manager_status {
 	const char *plane; /* "engine" or "kernel" */
 	const char *plane_reason; /* one sentence, or "" */
-	const char *config_mistake; /* error in the configuration files; "": none */
-	char idle_options[200]; /* options in pathd.conf that this data plane ignores; or "" */
+	const char *config_error_text; /* error in the configuration files; "": none */
+	char ignored_options[200]; /* options in pathd.conf that this data plane ignores; or "" */
 	const char *node_name;
 	uint64_t started_us; /* CLOCK_REALTIME */
 	size_t portals;
@@ -219,7 +219,7 @@ struct manager_status {
 void manager_status(struct manager *manager, struct manager_status *out);
 
 /** Visits one sentence for each other program that interferes with the maps. */
-void manager_visit_neighbours(const struct manager *manager,
+void manager_visit_conflicts(const struct manager *manager,
 			      void (*visit)(void *owner, const char *text), void *owner);
 
 /** These return static lower-case names for the enums above: "up", "degraded", … */

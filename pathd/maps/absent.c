@@ -10,9 +10,9 @@
 #include "maps.h"
 
 /* A session is expected to provide a path for each LUN that its target has presented before. */
-static bool belongs_to(const struct nexus *nexus, const struct map_record *record)
+static bool should_provide_path(const struct nexus *nexus, const struct map_record *record)
 {
-	return nexus->wanted && map_record_knows(record, nexus_storage(nexus));
+	return nexus->wanted && map_record_has_target(record, nexus_array_name(nexus));
 }
 
 bool map_record_is_awaited(const struct manager *manager, const struct map_record *record)
@@ -20,7 +20,7 @@ bool map_record_is_awaited(const struct manager *manager, const struct map_recor
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		if (!nexus->known && belongs_to(nexus, record))
+		if (!nexus->known && should_provide_path(nexus, record))
 			return true;
 	return false;
 }
@@ -32,7 +32,7 @@ static void touch_maps(const struct nexus *nexus)
 	if (nexus->manager->closing)
 		return;
 	list_for_each(map, &nexus->manager->maps, node)
-		if (map_record_knows(map->record, nexus_storage(nexus)))
+		if (map_record_has_target(map->record, nexus_array_name(nexus)))
 			map_touch(map);
 }
 
@@ -46,7 +46,7 @@ static void touch_inherited_maps(struct manager *manager)
 			map_touch(map);
 }
 
-void nexus_absence_end(struct nexus *nexus)
+void nexus_clear_missing(struct nexus *nexus)
 {
 	if (list_empty(&nexus->absent))
 		return;
@@ -54,7 +54,7 @@ void nexus_absence_end(struct nexus *nexus)
 	touch_maps(nexus);
 }
 
-void nexus_follow_absence(struct nexus *nexus)
+void nexus_update_missing(struct nexus *nexus)
 {
 	switch (nexus->state) {
 	case MANAGER_SESSION_WAITING:
@@ -71,10 +71,10 @@ void nexus_follow_absence(struct nexus *nexus)
 		if (!nexus->known)
 			touch_inherited_maps(nexus->manager);
 		nexus->known = true;
-		nexus_absence_end(nexus);
+		nexus_clear_missing(nexus);
 		break;
 	case MANAGER_SESSION_LOGGING_OUT:
-		nexus_absence_end(nexus);
+		nexus_clear_missing(nexus);
 		break;
 	case MANAGER_SESSION_CONNECTING:
 	case MANAGER_SESSION_PROBING:
@@ -94,18 +94,18 @@ static bool has_path_of(const struct map *map, const struct nexus *nexus)
 	return false;
 }
 
-static bool lacks(const struct map *map, const struct nexus *nexus)
+static bool lacks_path_of(const struct map *map, const struct nexus *nexus)
 {
-	return nexus->awaited && belongs_to(nexus, map->record) && !has_path_of(map, nexus);
+	return nexus->awaited && should_provide_path(nexus, map->record) && !has_path_of(map, nexus);
 }
 
-size_t map_count_absent(const struct map *map)
+size_t map_count_missing_paths(const struct map *map)
 {
 	const struct nexus *nexus;
 	size_t count = 0;
 
 	list_for_each(nexus, &map->manager->absent_nexuses, absent)
-		count += lacks(map, nexus);
+		count += lacks_path_of(map, nexus);
 	return count;
 }
 
@@ -129,19 +129,19 @@ void map_fill_loss(const struct map *map, struct manager_loss *loss)
 	list_for_each(path, &map->paths, in_map)
 		add_loss(loss, path->nexus);
 	list_for_each(nexus, &map->manager->absent_nexuses, absent)
-		if (lacks(map, nexus))
+		if (lacks_path_of(map, nexus))
 			add_loss(loss, nexus);
 }
 
 /* ---- missing maps ---- */
 
 /* If one of the LUN's targets is up and scanned, but does not present it, the LUN was unmapped. */
-static bool was_taken_away(const struct manager *manager, const struct map_record *record)
+static bool was_unmapped(const struct manager *manager, const struct map_record *record)
 {
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		if (nexus->number != 0 && nexus->known && belongs_to(nexus, record))
+		if (nexus->number != 0 && nexus->known && should_provide_path(nexus, record))
 			return true;
 	return false;
 }
@@ -153,9 +153,9 @@ void map_record_fill_loss(const struct manager *manager, const struct map_record
 
 	*loss = (struct manager_loss){ .portal = "" };
 	list_for_each(nexus, &manager->absent_nexuses, absent)
-		if (belongs_to(nexus, record))
+		if (should_provide_path(nexus, record))
 			add_loss(loss, nexus);
-	if (loss->sessions > 0 && was_taken_away(manager, record))
+	if (loss->sessions > 0 && was_unmapped(manager, record))
 		*loss = (struct manager_loss){ .portal = "" };
 }
 

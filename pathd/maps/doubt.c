@@ -13,53 +13,53 @@
 #include "pathd/scsi-sense.h"
 #include "task.h"
 
-#define LISTEN_SLACK 10 /* timer slack is 1/10 of the interval, to poll sessions together */
+#define POLL_SLACK_DIVISOR 10 /* timer slack is 1/10 of the interval, to poll sessions together */
 #define SCAN_PAUSE_MS 100 /* the WWID checks go first; see lun_revalidate_poll() */
-#define AGAIN_MS 2000     /* our limit: from the last trigger until all LUNs are checked again */
+#define RECHECK_MS 2000     /* our limit: from the last trigger until all LUNs are checked again */
 
-static bool share_doubts(struct nexus *a, struct nexus *b)
+static bool revalidate_together(struct nexus *a, struct nexus *b)
 {
 	return a == b ||
-	       (a->target == b->target && a->manager->setup.config->session.ask_all_units);
+	       (a->target == b->target && a->manager->setup.config->session.revalidate_all_sessions);
 }
 
-static int on_listen_timer(sd_event_source *source, uint64_t usec, void *owner);
+static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner);
 
-static void listen_in(struct nexus *nexus, uint32_t pause_ms)
+static void schedule_poll(struct nexus *nexus, uint32_t pause_ms)
 {
 	struct manager *manager = nexus->manager;
-	const uint32_t slack_ms = pause_ms / LISTEN_SLACK;
+	const uint32_t slack_ms = pause_ms / POLL_SLACK_DIVISOR;
 
 	if (nexus->kind != NEXUS_ISCSI)
 		return;
-	if (!nexus->listen_timer &&
-	    timer_new(manager->setup.event, on_listen_timer, nexus, &nexus->listen_timer, NULL) < 0)
+	if (!nexus->poll_timer &&
+	    timer_new(manager->setup.event, on_poll_timer, nexus, &nexus->poll_timer, NULL) < 0)
 		return;
-	timer_set_about(nexus->listen_timer, manager_now_ms(manager) + pause_ms - slack_ms,
+	timer_set_with_slack(nexus->poll_timer, manager_now_ms(manager) + pause_ms - slack_ms,
 			slack_ms);
 }
 
-void doubt_ask_again(struct nexus *nexus)
+void lun_revalidate_repeat(struct nexus *nexus)
 {
 	const uint32_t pause_ms = nexus->manager->setup.config->session.timers.nop_interval_ms;
 
 	nexus->ask_again = true;
 	if (nexus->state == MANAGER_SESSION_UP)
-		listen_in(nexus, MIN_OF(pause_ms, (uint32_t)AGAIN_MS));
+		schedule_poll(nexus, MIN_OF(pause_ms, (uint32_t)RECHECK_MS));
 }
 
-void doubt_begin(struct nexus *heard, uint64_t doubts)
+void lun_revalidate_begin(struct nexus *reporter, uint64_t doubts)
 {
-	struct manager *manager = heard->manager;
+	struct manager *manager = reporter->manager;
 	struct nexus *nexus;
 
-	units_suspect(heard);
+	lun_records_suspect(reporter);
 	list_for_each(nexus, &manager->nexuses, node) {
-		if (!share_doubts(heard, nexus))
+		if (!revalidate_together(reporter, nexus))
 			continue;
 		nexus->doubts = MAX_OF(nexus->doubts, doubts);
 		nexus->doubted = true;
-		doubt_ask_again(nexus);
+		lun_revalidate_repeat(nexus);
 		if (nexus->kind == NEXUS_ISCSI && nexus->state == MANAGER_SESSION_UP)
 			nexus_scan_later(nexus, SCAN_PAUSE_MS);
 	}
@@ -67,7 +67,7 @@ void doubt_begin(struct nexus *heard, uint64_t doubts)
 	manager_settle_soon(manager);
 }
 
-void path_trust(struct path *path, uint64_t doubts, uint64_t inquiries)
+void path_confirm_wwid(struct path *path, uint64_t doubts, uint64_t inquiries)
 {
 	path->inquiries = inquiries;
 	if (path->doubts == doubts)
@@ -76,7 +76,7 @@ void path_trust(struct path *path, uint64_t doubts, uint64_t inquiries)
 	map_touch(path->map);
 }
 
-static void end_listen(struct task *task, const struct plane_result *result)
+static void on_poll_done(struct task *task, const struct plane_result *result)
 {
 	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
 	struct dsm_outcome outcome;
@@ -88,20 +88,20 @@ static void end_listen(struct task *task, const struct plane_result *result)
 	task_free(task);
 }
 
-static const struct task_ops listen_ops = { .step = end_listen };
+static const struct task_ops poll_ops = { .step = on_poll_done };
 
 /* Do not poll an unwanted LUN 0: the command would make the kernel create a disk for it. */
-static bool may_ask_unit_zero(const struct nexus *nexus)
+static bool may_poll_lun_zero(const struct nexus *nexus)
 {
-	return !nexus->mute && unit_is_wanted(nexus, 0);
+	return !nexus->mute && lun_should_have_path(nexus, 0);
 }
 
 /* @again: a LUN change is already known, so a unit attention must not start another revalidation */
-static void ask_unit_zero(struct nexus *nexus, bool again)
+static void poll_lun_zero(struct nexus *nexus, bool again)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const unsigned int length = scsi_cdb_test_unit_ready(cdb);
-	struct task *task = task_new(nexus, &listen_ops);
+	struct task *task = task_new(nexus, &poll_ops);
 
 	if (!task)
 		return;
@@ -113,7 +113,7 @@ static void ask_unit_zero(struct nexus *nexus, bool again)
  * Resets ->asked so that lun_revalidate_poll() starts at the first path, which will report later
  * changes.
  */
-static void ask_units(struct nexus *nexus)
+static void revalidate_paths(struct nexus *nexus)
 {
 	struct path *path;
 	struct path *after;
@@ -121,14 +121,14 @@ static void ask_units(struct nexus *nexus)
 	nexus->doubted = false;
 	nexus->asked = 0;
 	if (nexus->kind == NEXUS_ISCSI && nexus->number != 0 && !path_at(nexus, 0) &&
-	    may_ask_unit_zero(nexus))
-		ask_unit_zero(nexus, true);
+	    may_poll_lun_zero(nexus))
+		poll_lun_zero(nexus, true);
 	list_for_each_safe(path, after, &nexus->paths, node)
 		if (path->doubts < nexus->doubts)
-			path_ask(path);
+			path_check_now(path);
 }
 
-void doubts_ask(struct manager *manager)
+void lun_revalidate_run(struct manager *manager)
 {
 	struct nexus *nexus;
 
@@ -137,7 +137,7 @@ void doubts_ask(struct manager *manager)
 	manager->doubted = false;
 	list_for_each(nexus, &manager->nexuses, node)
 		if (nexus->doubted)
-			ask_units(nexus);
+			revalidate_paths(nexus);
 }
 
 /* ---- polling for LUN changes ---- */
@@ -163,22 +163,22 @@ static struct path *next_path(struct nexus *nexus)
 }
 
 /* Checks all paths in the background: no I/O waits for these checks. */
-static void ask_all(struct nexus *nexus)
+static void check_all_paths(struct nexus *nexus)
 {
 	struct path *path;
 	struct path *after;
 
 	nexus->ask_again = false;
 	list_for_each_safe(path, after, &nexus->paths, node)
-		path_ask(path);
+		path_check_now(path);
 }
 
-void doubt_hear(struct nexus *nexus)
+void lun_revalidate_poll(struct nexus *nexus)
 {
 	struct path *path = path_at(nexus, 0);
 
-	if (!path && may_ask_unit_zero(nexus)) {
-		ask_unit_zero(nexus, false);
+	if (!path && may_poll_lun_zero(nexus)) {
+		poll_lun_zero(nexus, false);
 		return;
 	}
 	if (!path || !dsm_path_in_service(&path->dsm))
@@ -186,24 +186,24 @@ void doubt_hear(struct nexus *nexus)
 	if (!path)
 		return;
 	nexus->asked = path->id;
-	path_ask(path);
+	path_check_now(path);
 }
 
-static int on_listen_timer(sd_event_source *source, uint64_t usec, void *owner)
+static int on_poll_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct nexus *nexus = owner;
 
-	doubt_listen(nexus);
+	lun_revalidate_arm_poll(nexus);
 	if (nexus->manager->setup.config->map.verify_interval_ms == 0)
 		return 0;
 	if (nexus->ask_again)
-		ask_all(nexus);
+		check_all_paths(nexus);
 	else
-		doubt_hear(nexus);
+		lun_revalidate_poll(nexus);
 	return 0;
 }
 
-void doubt_listen(struct nexus *nexus)
+void lun_revalidate_arm_poll(struct nexus *nexus)
 {
-	listen_in(nexus, nexus->manager->setup.config->session.timers.nop_interval_ms);
+	schedule_poll(nexus, nexus->manager->setup.config->session.timers.nop_interval_ms);
 }

@@ -9,70 +9,70 @@
 #include "maps.h"
 #include "pathd/log.h"
 
-struct ended_unit {
-	struct list node; /* in manager->ended_units */
+struct lun_deletion {
+	struct list node; /* in manager->ended_luns */
 	uint32_t nexus_id;
 	uint64_t lun;
 	bool replaced;
 };
 
-void unit_ended(struct nexus *nexus, uint64_t lun, bool replaced)
+void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced)
 {
-	struct ended_unit *unit = calloc(1, sizeof(*unit));
+	struct lun_deletion *deletion = calloc(1, sizeof(*deletion));
 
-	if (!unit) {
+	if (!deletion) {
 		log_line(LOG_LEVEL_ERROR, "session %u: no memory to end a unit", nexus->id);
 		return;
 	}
-	unit->nexus_id = nexus->id;
-	unit->lun = lun;
-	unit->replaced = replaced;
-	list_append(&nexus->manager->ended_units, &unit->node);
+	deletion->nexus_id = nexus->id;
+	deletion->lun = lun;
+	deletion->replaced = replaced;
+	list_append(&nexus->manager->ended_luns, &deletion->node);
 	manager_settle_soon(nexus->manager);
 }
 
-bool unit_is_ending(const struct nexus *nexus, uint64_t lun)
+bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun)
 {
-	const struct ended_unit *unit;
+	const struct lun_deletion *deletion;
 
-	list_for_each(unit, &nexus->manager->ended_units, node)
-		if (unit->nexus_id == nexus->id && unit->lun == lun)
+	list_for_each(deletion, &nexus->manager->ended_luns, node)
+		if (deletion->nexus_id == nexus->id && deletion->lun == lun)
 			return true;
 	return false;
 }
 
-static void end_unit(struct manager *manager, const struct ended_unit *unit)
+static void run_deletion(struct manager *manager, const struct lun_deletion *deletion)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
-	struct nexus *nexus = nexus_by_id(manager, unit->nexus_id);
+	struct nexus *nexus = nexus_by_id(manager, deletion->nexus_id);
 
-	if (!nexus || path_at(nexus, unit->lun))
+	if (!nexus || path_at(nexus, deletion->lun))
 		return; /* the session was removed with all its LUNs, or this LUN is back */
-	if (ops->unit_forget)
-		ops->unit_forget(manager->plane, unit->nexus_id, unit->lun);
-	if (unit->replaced && nexus->number != 0)
-		path_found(nexus, unit->lun);
+	if (ops->lun_delete)
+		ops->lun_delete(manager->plane, deletion->nexus_id, deletion->lun);
+	if (deletion->replaced && nexus->number != 0)
+		path_found(nexus, deletion->lun);
 }
 
-void units_end(struct manager *manager)
+void lun_deletions_run(struct manager *manager)
 {
-	while (!list_empty(&manager->ended_units)) {
-		struct ended_unit *unit =
-			list_first(&manager->ended_units, struct ended_unit, node);
+	while (!list_empty(&manager->ended_luns)) {
+		struct lun_deletion *deletion =
+			list_first(&manager->ended_luns, struct lun_deletion, node);
 
-		list_remove(&unit->node);
-		end_unit(manager, unit);
-		free(unit);
+		list_remove(&deletion->node);
+		run_deletion(manager, deletion);
+		free(deletion);
 	}
 }
 
-void units_free(struct manager *manager)
+void lun_deletions_free(struct manager *manager)
 {
-	while (!list_empty(&manager->ended_units)) {
-		struct ended_unit *unit =
-			list_first(&manager->ended_units, struct ended_unit, node);
+	while (!list_empty(&manager->ended_luns)) {
+		struct lun_deletion *deletion =
+			list_first(&manager->ended_luns, struct lun_deletion, node);
 
-		list_remove(&unit->node);
-		free(unit);
+		list_remove(&deletion->node);
+		free(deletion);
 	}
 }

@@ -42,13 +42,13 @@ static void put_node(struct json_object *out, uint64_t key, uint64_t own)
 struct json_object *reservation_describe_key(uint64_t key, uint32_t registrations, uint64_t own)
 {
 	struct json_object *out = json_object_new_object();
-	char whose[32];
+	char owner_text[32];
 
-	reservation_key_describe(key, own, whose, sizeof(whose));
+	reservation_key_describe(key, own, owner_text, sizeof(owner_text));
 	reservation_put_key(out, "key", key);
 	put_number(out, "registrations", registrations);
 	put_text(out, "owner", owner_name(reservation_key_owner(key, own)));
-	put_text(out, "whose", whose);
+	put_text(out, "whose", owner_text);
 	put_node(out, key, own);
 	return out;
 }
@@ -58,30 +58,30 @@ struct json_object *reservation_describe_key(uint64_t key, uint32_t registration
 static const char *fence_state_name(enum store_fence_state state)
 {
 	switch (state) {
-	case STORE_FENCE_OPEN:
+	case STORE_FENCE_PENDING:
 		return "open";
 	case STORE_FENCE_DONE:
 		return "done";
-	case STORE_FENCE_SUFFERED:
+	case STORE_FENCE_BY_PEER:
 		return "suffered";
-	case STORE_FENCE_OVER:
+	case STORE_FENCE_LIFTED:
 		return "over";
-	case STORE_FENCE_GIVEN_UP:
+	case STORE_FENCE_CANCELLED:
 		return "given_up";
 	}
 	return "open";
 }
 
-static const char *ending_name(enum dsm_reservation_ending ending)
+static const char *abort_method_name(enum dsm_reservation_abort_method ending)
 {
 	switch (ending) {
-	case DSM_RESERVATION_ENDING_NONE:
+	case DSM_ABORT_METHOD_NONE:
 		return "none";
-	case DSM_RESERVATION_ENDING_ABORT:
+	case DSM_ABORT_METHOD_PREEMPT:
 		return "abort";
-	case DSM_RESERVATION_ENDING_RESET:
+	case DSM_ABORT_METHOD_RESET:
 		return "reset";
-	case DSM_RESERVATION_ENDING_FLUSH:
+	case DSM_ABORT_METHOD_FLUSH:
 		return "flush";
 	}
 	return "none";
@@ -116,10 +116,10 @@ static void add_fence(void *owner, const char *map, const struct store_fence *fe
 	put_node(out, fence->victim, listing->own);
 	put_text(out, "state", fence_state_name(fence->state));
 	put_text(out, "who", fence->who);
-	put_number(out, "ordered_us", fence->ordered_us);
+	put_number(out, "ordered_us", fence->requested_us);
 	if (fence->ended_us != 0)
 		put_number(out, "ended_us", fence->ended_us);
-	put_text(out, "ending", ending_name(fence->ending));
+	put_text(out, "ending", abort_method_name(fence->ending));
 	put_text(out, "result", fence->result);
 	put(out, "before", describe_keys(&fence->before, listing->own));
 	put(out, "after", describe_keys(&fence->after, listing->own));

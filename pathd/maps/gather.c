@@ -10,7 +10,7 @@
 
 #define QUIET_MS 1000 /* stop waiting if no path has been added for this long */
 
-static bool goes_on(const struct manager *manager)
+static bool is_probing(const struct manager *manager)
 {
 	const struct nexus *nexus;
 
@@ -52,29 +52,29 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 static bool is_new(const struct map *map)
 {
-	return !map->served && !map_was_there(map->manager, map->record->stored.wwid);
+	return !map->served && !map_is_preexisting(map->manager, map->record->stored.wwid);
 }
 
-void gather_begin(struct manager *manager)
+void map_settle_begin(struct manager *manager)
 {
 	manager->gathering.begun = true;
 }
 
-static bool ought_to_wait(const struct map *map)
+static bool should_wait(const struct map *map)
 {
 	const struct manager *manager = map->manager;
 	const struct gathering *gathering = &manager->gathering;
-	const bool crowded = gathering->begun && !gathering->over && goes_on(manager);
+	const bool probe_burst = gathering->begun && !gathering->over && is_probing(manager);
 
-	return !map->late && (crowded || reservation_joins(map)) && is_new(map);
+	return !map->late && (probe_burst || reservation_is_joining(map)) && is_new(map);
 }
 
-bool gather_holds(struct map *map)
+bool map_settle_delays(struct map *map)
 {
 	struct manager *manager = map->manager;
 	struct gathering *gathering = &manager->gathering;
 
-	if (!ought_to_wait(map)) {
+	if (!should_wait(map)) {
 		list_remove(&map->gathered);
 		return false;
 	}
@@ -91,11 +91,11 @@ bool gather_holds(struct map *map)
 	return true;
 }
 
-void gather_check(struct manager *manager)
+void map_settle_check(struct manager *manager)
 {
 	struct gathering *gathering = &manager->gathering;
 
-	if (!gathering->begun || goes_on(manager))
+	if (!gathering->begun || is_probing(manager))
 		return;
 	gathering->begun = false;
 	gathering->over = false;

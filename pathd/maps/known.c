@@ -42,7 +42,7 @@ struct known_writer {
 
 static struct known *find(const struct manager *manager, const char *wwid)
 {
-	struct hash_node *node = hash_first(&manager->known_by_wwid, hash_text(wwid));
+	struct hash_node *node = hash_first(&manager->boot_maps_by_wwid, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
 		struct known *known = container_of(node, struct known, by_wwid);
@@ -60,7 +60,7 @@ static struct known *add(struct manager *manager, const char *wwid)
 	if (known) {
 		strcpy(known->wwid, wwid);
 		list_append(&manager->known, &known->node);
-		hash_put(&manager->known_by_wwid, &known->by_wwid, hash_text(wwid));
+		hash_put(&manager->boot_maps_by_wwid, &known->by_wwid, hash_text(wwid));
 	}
 	return known;
 }
@@ -86,11 +86,11 @@ static char *format(const struct manager *manager)
 static void run_writer(struct pool_job *job)
 {
 	struct known_writer *writer = container_of(job, struct known_writer, job);
-	char fresh[PATH_MAX + 8];
+	char temp_path[PATH_MAX + 8];
 
-	snprintf(fresh, sizeof(fresh), "%s.new", writer->path);
+	snprintf(temp_path, sizeof(temp_path), "%s.new", writer->path);
 	if (*writer->text)
-		writer->code = whole_file_write(AT_FDCWD, fresh, writer->path, writer->text, 0644);
+		writer->code = whole_file_write(AT_FDCWD, temp_path, writer->path, writer->text, 0644);
 	else if (unlink(writer->path) < 0 && errno != ENOENT)
 		writer->code = -errno;
 }
@@ -126,16 +126,16 @@ static void write_file(struct manager *manager)
 	writer = calloc(1, sizeof(*writer));
 	if (!writer || !(writer->text = format(manager)))
 		return;
-	writer->job = (struct pool_job){ .run = run_writer, .done = on_written, .lane = POOL_LANE_FILES };
+	writer->job = (struct pool_job){ .run = run_writer, .done = on_written, .lane = POOL_QUEUE_FILES };
 	writer->manager = manager;
 	snprintf(writer->path, sizeof(writer->path), "%s", manager->setup.known_file);
 	manager->known_writer = take(writer);
 	pool_submit(manager->setup.pool, &manager->known_writer->job);
 }
 
-static bool is_kept(const struct manager *manager)
+static bool is_list_enabled(const struct manager *manager)
 {
-	return manager->setup.known_file && manager->setup.plane_ops->unit_expect;
+	return manager->setup.known_file && manager->setup.plane_ops->lun_expect;
 }
 
 /* Returns 0, also for an empty line, a comment or a duplicate, or -ENOMEM. */
@@ -154,15 +154,15 @@ static int read_line(struct manager *manager, const char *line)
 		strcpy(known->name, name);
 	known->protected = strcmp(word, PROTECTED) == 0;
 	if (config_claims_others(manager->setup.config))
-		manager->setup.plane_ops->unit_expect(manager->plane, wwid, true);
+		manager->setup.plane_ops->lun_expect(manager->plane, wwid, true);
 	else if (!manager->setup.early && !system_maps_have(manager->setup.system_maps, wwid))
-		known_forget(manager, wwid);
+		boot_maps_remove(manager, wwid);
 	return 0;
 }
 
-int known_load(struct manager *manager, struct fault *fault)
+int boot_maps_load(struct manager *manager, struct fault *fault)
 {
-	cleanup(fclosep) FILE *file = is_kept(manager) ? fopen(manager->setup.known_file, "re") : NULL;
+	cleanup(fclosep) FILE *file = is_list_enabled(manager) ? fopen(manager->setup.known_file, "re") : NULL;
 	cleanup(freep) char *line = NULL;
 	size_t room = 0;
 
@@ -172,7 +172,7 @@ int known_load(struct manager *manager, struct fault *fault)
 	return 0;
 }
 
-void known_free(struct manager *manager)
+void boot_maps_free(struct manager *manager)
 {
 	struct known *known;
 	struct known *after;
@@ -181,20 +181,20 @@ void known_free(struct manager *manager)
 		manager->known_writer->manager = NULL;
 	list_for_each_safe(known, after, &manager->known, node)
 		free(known);
-	hash_clear(&manager->known_by_wwid);
+	hash_clear(&manager->boot_maps_by_wwid);
 }
 
 /* ---- updating and querying the list ---- */
 
-void known_forget(struct manager *manager, const char *wwid)
+void boot_maps_remove(struct manager *manager, const char *wwid)
 {
 	struct known *known = find(manager, wwid);
 
 	if (!known)
 		return;
-	manager->setup.plane_ops->unit_expect(manager->plane, wwid, false);
+	manager->setup.plane_ops->lun_expect(manager->plane, wwid, false);
 	list_remove(&known->node);
-	hash_remove(&manager->known_by_wwid, &known->by_wwid);
+	hash_remove(&manager->boot_maps_by_wwid, &known->by_wwid);
 	free(known);
 	write_file(manager);
 }
@@ -209,18 +209,18 @@ static bool is_needed_early(const struct map *map)
 	return map_record_is_system(map->manager, map->record);
 }
 
-void known_follow(const struct map *map)
+void boot_maps_update(const struct map *map)
 {
 	struct manager *manager = map->manager;
 	const struct store_map *stored = &map->record->stored;
 	const bool protected = reservation_wanted(manager, map->config, map->record);
 	struct known *known;
 
-	if (!is_kept(manager) || !is_needed_early(map))
+	if (!is_list_enabled(manager) || !is_needed_early(map))
 		return;
 	/* The disk may be used directly, without a map. That must also work after the next boot. */
 	if (map->refused || map_is_removed(map)) {
-		known_forget(manager, stored->wwid);
+		boot_maps_remove(manager, stored->wwid);
 		return;
 	}
 	if (!map->published || manager->setup.early)
@@ -233,14 +233,14 @@ void known_follow(const struct map *map)
 	write_file(manager);
 }
 
-const char *known_name(const struct manager *manager, const char *wwid)
+const char *boot_maps_find_name(const struct manager *manager, const char *wwid)
 {
 	const struct known *known = find(manager, wwid);
 
 	return known ? known->name : NULL;
 }
 
-bool known_defers(const struct path *path)
+bool boot_maps_should_defer(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 	const struct known *known;

@@ -19,40 +19,40 @@
 
 #define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
 
-struct left_unit {
+struct skipped_lun {
 	struct list node; /* in nexus->left_out.units */
 	uint64_t lun;
 	bool listed;       /* by the last REPORT LUNS */
-	struct task *look; /* the running INQUIRY, or NULL */
+	struct task *inquiry_task; /* the running INQUIRY, or NULL */
 	char why[96];
 };
 
-static struct left_unit *find(const struct nexus *nexus, uint64_t lun)
+static struct skipped_lun *find(const struct nexus *nexus, uint64_t lun)
 {
-	struct left_unit *unit;
+	struct skipped_lun *entry;
 
-	list_for_each(unit, &nexus->left_out.units, node)
-		if (unit->lun == lun)
-			return unit;
+	list_for_each(entry, &nexus->left_out.units, node)
+		if (entry->lun == lun)
+			return entry;
 	return NULL;
 }
 
-static void free_unit(struct nexus *nexus, struct left_unit *unit)
+static void free_entry(struct nexus *nexus, struct skipped_lun *entry)
 {
-	if (unit->look) {
-		task_orphan(unit->look);
+	if (entry->inquiry_task) {
+		task_orphan(entry->inquiry_task);
 		nexus->left_out.looks--;
 	}
-	list_remove(&unit->node);
-	free(unit);
+	list_remove(&entry->node);
+	free(entry);
 }
 
-static void tell(const struct nexus *nexus, enum manager_event_level level, const char *text)
+static void emit_event(const struct nexus *nexus, enum manager_event_level level, const char *text)
 {
 	char name[16];
 
 	snprintf(name, sizeof(name), "%u", nexus->id);
-	events_tell(nexus->manager->events, EVENT_LUN_UNSUPPORTED,
+	events_report(nexus->manager->events, EVENT_LUN_UNSUPPORTED,
 		    &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
 }
 
@@ -62,54 +62,54 @@ static void tell(const struct nexus *nexus, enum manager_event_level level, cons
  * Common cases are logged only at debug level: most targets have a controller or nothing at LUN 0,
  * most hosts have local drives, and a LUN that is being unmapped stays listed briefly.
  */
-static void tell_unit(const struct nexus *nexus, const struct left_unit *unit, bool manages, bool gone)
+static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun *entry, bool is_management, bool gone)
 {
 	uint32_t number = 0;
 	char text[200];
 
-	scsi_lun_number(unit->lun, &number);
-	snprintf(text, sizeof(text), "LUN %u is left out: %s%s", number, unit->why,
-		 manages ? "; management-units = yes in [claim] takes it" : "");
-	if (nexus->kind == NEXUS_ISCSI && !gone && (number != 0 || manages))
-		tell(nexus, MANAGER_EVENT_INFO, text);
+	scsi_lun_number(entry->lun, &number);
+	snprintf(text, sizeof(text), "LUN %u is left out: %s%s", number, entry->why,
+		 is_management ? "; management-units = yes in [claim] takes it" : "");
+	if (nexus->kind == NEXUS_ISCSI && !gone && (number != 0 || is_management))
+		emit_event(nexus, MANAGER_EVENT_INFO, text);
 	else
 		log_line(LOG_LEVEL_DEBUG, "session %u: %s", nexus->id, text);
 }
 
-void left_out_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
+void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
 		  const struct fault *fault)
 {
-	const bool manages = dsm_product_manages(product);
-	struct left_unit *unit = find(nexus, lun);
-	char why[sizeof(unit->why)];
+	const bool is_management = dsm_product_is_management(product);
+	struct skipped_lun *entry = find(nexus, lun);
+	char why[sizeof(entry->why)];
 
-	if (manages)
+	if (is_management)
 		snprintf(why, sizeof(why), "%s %s, for managing the array", product->vendor,
 			 product->product);
 	else if (product->device_type != 0)
 		snprintf(why, sizeof(why), "%s", dsm_device_type_name(product->device_type));
 	else
 		snprintf(why, sizeof(why), "%.*s", (int)sizeof(why) - 1, fault->text);
-	if (!unit) {
-		unit = calloc(1, sizeof(*unit));
-		if (!unit)
+	if (!entry) {
+		entry = calloc(1, sizeof(*entry));
+		if (!entry)
 			return; /* the LUN is probed again after the next scan */
-		unit->lun = lun;
-		unit->listed = true;
-		list_append(&nexus->left_out.units, &unit->node);
+		entry->lun = lun;
+		entry->listed = true;
+		list_append(&nexus->left_out.units, &entry->node);
 	}
-	if (strcmp(unit->why, why) == 0)
+	if (strcmp(entry->why, why) == 0)
 		return;
-	memcpy(unit->why, why, sizeof(why));
-	tell_unit(nexus, unit, manages, fault->code == -ENODEV);
+	memcpy(entry->why, why, sizeof(why));
+	log_skipped_lun(nexus, entry, is_management, fault->code == -ENODEV);
 }
 
-void left_out_remove(struct nexus *nexus, uint64_t lun)
+void skipped_luns_remove(struct nexus *nexus, uint64_t lun)
 {
-	struct left_unit *unit = find(nexus, lun);
+	struct skipped_lun *entry = find(nexus, lun);
 
-	if (unit)
-		free_unit(nexus, unit);
+	if (entry)
+		free_entry(nexus, entry);
 }
 
 /* ---- rechecking the device type ---- */
@@ -119,21 +119,21 @@ static bool is_disk(const struct nexus *nexus, const struct task *task,
 {
 	struct scsi_inquiry inquiry;
 
-	return result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_GOOD &&
+	return result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD &&
 	       scsi_inquiry_decode(task->room->data, result->transferred, &inquiry) == 0 &&
 	       inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
-	       (nexus->manager->setup.config->claim.management_units ||
-		!dsm_product_manages(&inquiry.product));
+	       (nexus->manager->setup.config->claim.management_luns ||
+		!dsm_product_is_management(&inquiry.product));
 }
 
-static void end_look(struct task *task, const struct plane_result *result)
+static void on_inquiry_done(struct task *task, const struct plane_result *result)
 {
 	struct nexus *nexus = task->nexus;
 	const uint64_t lun = task->command.lun;
 	const bool found = is_disk(nexus, task, result);
-	struct left_unit *unit = find(nexus, lun);
+	struct skipped_lun *entry = find(nexus, lun);
 
-	unit->look = NULL;
+	entry->inquiry_task = NULL;
 	nexus->left_out.looks--;
 	task_free(task);
 	if (found && !path_at(nexus, lun))
@@ -141,21 +141,21 @@ static void end_look(struct task *task, const struct plane_result *result)
 	nexus_settle(nexus);
 }
 
-static const struct task_ops look_ops = { .data_bytes = SCSI_INQUIRY_BYTES, .step = end_look };
+static const struct task_ops inquiry_ops = { .data_bytes = SCSI_INQUIRY_BYTES, .step = on_inquiry_done };
 
-bool left_out_look(struct nexus *nexus, uint64_t lun)
+bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
 {
-	struct left_unit *unit = find(nexus, lun);
+	struct skipped_lun *entry = find(nexus, lun);
 	uint8_t cdb[SCSI_CDB_SIZE];
 	struct task *task;
 
-	if (!unit)
+	if (!entry)
 		return false;
-	unit->listed = true;
-	task = unit->look ? NULL : task_new(nexus, &look_ops);
+	entry->listed = true;
+	task = entry->inquiry_task ? NULL : task_new(nexus, &inquiry_ops);
 	if (!task)
 		return true;
-	unit->look = task;
+	entry->inquiry_task = task;
 	nexus->left_out.looks++;
 	task_execute(task, lun, cdb, (uint8_t)scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES),
 		     SCSI_INQUIRY_BYTES, CHECK_TIMEOUT_MS);
@@ -164,24 +164,24 @@ bool left_out_look(struct nexus *nexus, uint64_t lun)
 
 /* ---- processing a LUN list ---- */
 
-void left_out_begin(struct nexus *nexus)
+void skipped_luns_begin(struct nexus *nexus)
 {
-	struct left_unit *unit;
+	struct skipped_lun *entry;
 
-	list_for_each(unit, &nexus->left_out.units, node)
-		unit->listed = false;
+	list_for_each(entry, &nexus->left_out.units, node)
+		entry->listed = false;
 }
 
-void left_out_end(struct nexus *nexus)
+void skipped_luns_end(struct nexus *nexus)
 {
-	struct left_unit *unit, *after;
+	struct skipped_lun *entry, *after;
 
-	list_for_each_safe(unit, after, &nexus->left_out.units, node)
-		if (!unit->listed)
-			free_unit(nexus, unit);
+	list_for_each_safe(entry, after, &nexus->left_out.units, node)
+		if (!entry->listed)
+			free_entry(nexus, entry);
 }
 
-void left_out_count(struct nexus *nexus, uint32_t beyond, uint32_t unknown)
+void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unknown)
 {
 	struct left_out *left = &nexus->left_out;
 	char text[160];
@@ -189,34 +189,34 @@ void left_out_count(struct nexus *nexus, uint32_t beyond, uint32_t unknown)
 	if (beyond > 0 && left->beyond == 0) {
 		snprintf(text, sizeof(text), "%u LUNs are left out: a session has %u at most",
 			 beyond, DSM_SCAN_LUNS_MAX);
-		tell(nexus, MANAGER_EVENT_WARNING, text);
+		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
 	if (unknown > 0 && left->unknown == 0) {
 		snprintf(text, sizeof(text),
 			 "%u LUNs are left out: they are addressed in a way that pathd does not know",
 			 unknown);
-		tell(nexus, MANAGER_EVENT_WARNING, text);
+		emit_event(nexus, MANAGER_EVENT_WARNING, text);
 	}
 	left->beyond = beyond;
 	left->unknown = unknown;
 }
 
-void left_out_stop(struct nexus *nexus)
+void skipped_luns_stop(struct nexus *nexus)
 {
-	struct left_unit *unit;
+	struct skipped_lun *entry;
 
-	list_for_each(unit, &nexus->left_out.units, node)
-		if (unit->look)
-			task_orphan(take(unit->look));
+	list_for_each(entry, &nexus->left_out.units, node)
+		if (entry->inquiry_task)
+			task_orphan(take(entry->inquiry_task));
 	nexus->left_out.looks = 0;
 }
 
-void left_out_free(struct nexus *nexus)
+void skipped_luns_free(struct nexus *nexus)
 {
-	struct left_unit *unit, *after;
+	struct skipped_lun *entry, *after;
 
-	list_for_each_safe(unit, after, &nexus->left_out.units, node)
-		free_unit(nexus, unit);
+	list_for_each_safe(entry, after, &nexus->left_out.units, node)
+		free_entry(nexus, entry);
 }
 
 /* ---- human-readable summary ---- */
@@ -236,18 +236,18 @@ __attribute__((format(printf, 3, 4))) static void add(char *text, size_t size, c
 	va_end(arguments);
 }
 
-void left_out_text(const struct nexus *nexus, char *text, size_t size)
+void skipped_luns_format(const struct nexus *nexus, char *text, size_t size)
 {
 	const struct left_out *left = &nexus->left_out;
-	const struct left_unit *unit;
+	const struct skipped_lun *entry;
 	uint32_t number = 0;
 	size_t count = 0;
 
 	text[0] = '\0';
-	list_for_each(unit, &left->units, node) {
-		scsi_lun_number(unit->lun, &number);
+	list_for_each(entry, &left->units, node) {
+		scsi_lun_number(entry->lun, &number);
 		if (count++ < SHOWN_MAX)
-			add(text, size, "LUN %u: %s", number, unit->why);
+			add(text, size, "LUN %u: %s", number, entry->why);
 	}
 	if (count > SHOWN_MAX)
 		add(text, size, "%zu more that are no disks", count - SHOWN_MAX);

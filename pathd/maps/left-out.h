@@ -11,28 +11,28 @@
  * Records that @lun is not a usable disk, because its probe failed with @fault. Logs each reason
  * once.
  */
-void left_out_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
+void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
 		  const struct fault *fault);
 /** Removes @lun from the skipped LUNs, if it is one of them. */
-void left_out_remove(struct nexus *nexus, uint64_t lun);
+void skipped_luns_remove(struct nexus *nexus, uint64_t lun);
 
 /**
  * Starts processing a new LUN list. Next, call skipped_luns_recheck() for each listed LUN that has
  * no path, and then skipped_luns_end().
  */
-void left_out_begin(struct nexus *nexus);
+void skipped_luns_begin(struct nexus *nexus);
 /**
  * Returns whether @lun was skipped. If so, sends an INQUIRY, and creates a path if it is now a
  * disk.
  */
-bool left_out_look(struct nexus *nexus, uint64_t lun);
-void left_out_end(struct nexus *nexus);
+bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun);
+void skipped_luns_end(struct nexus *nexus);
 /** Records how many listed LUNs exceed the session's limit, or use an unknown addressing method. */
-void left_out_count(struct nexus *nexus, uint32_t beyond, uint32_t unknown);
+void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unknown);
 
 /** Abandons the outstanding INQUIRY commands. Call when the connection is lost. */
-void left_out_stop(struct nexus *nexus);
-void left_out_free(struct nexus *nexus);
+void skipped_luns_stop(struct nexus *nexus);
+void skipped_luns_free(struct nexus *nexus);
 
 /** Formats a one-line, human-readable summary, or "" if no LUN is skipped. */
-void left_out_text(const struct nexus *nexus, char *text, size_t size);
+void skipped_luns_format(const struct nexus *nexus, char *text, size_t size);

@@ -46,23 +46,23 @@ void lun_form_on_list(struct nexus *nexus, const uint8_t *data, size_t length)
 		return;
 	lun_form_learn(nexus, luns, (size_t)count);
 	if (nexus->lun_form != LUN_FORM_UNKNOWN && nexus->number != 0)
-		units_find_wanted(nexus);
+		luns_probe_attached(nexus);
 }
 
 /*
  * scsi.c has already passed the list to lun_form_on_list(). After a failure, the caller queries
  * again.
  */
-static void on_answer(void *owner, const struct manager_scsi_answer *answer, const struct fault *fault)
+static void on_response(void *owner, const struct manager_scsi_response *answer, const struct fault *fault)
 {
 }
 
-void lun_form_ask(struct nexus *nexus)
+void lun_form_query(struct nexus *nexus)
 {
 	struct manager_scsi_command command = { .session_id = nexus->id, .data_in_length = 8 + 8 * (LOW_LUNS + 1) };
 	struct fault fault = { 0 };
 
 	command.cdb_length = scsi_cdb_report_luns(command.cdb, (uint32_t)command.data_in_length);
-	if (!scsi_looks_at(nexus, 0))
-		manager_scsi(nexus->manager, &command, on_answer, NULL, &fault);
+	if (!scsi_query_is_pending(nexus, 0))
+		manager_scsi(nexus->manager, &command, on_response, NULL, &fault);
 }

@@ -13,7 +13,7 @@ bool lun_form_is_known(const struct nexus *nexus, uint32_t number);
 /**
  * Sends REPORT LUNS to learn the format. Once it is known, paths to the attached LUNs are created.
  */
-void lun_form_ask(struct nexus *nexus);
+void lun_form_query(struct nexus *nexus);
 
 /** Learns the format from the LUNs that the target has reported. */
 void lun_form_learn(struct nexus *nexus, const uint64_t *luns, size_t count);

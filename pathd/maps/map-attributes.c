@@ -195,11 +195,11 @@ static void report_mismatch(struct path *path)
 		snprintf(why, sizeof(why), "not used: it is write-protected, but map %s is writable",
 			 map_name);
 	path_name(path, name);
-	refusal_keep(map->manager, &path->refusal, EVENT_PATH_MISMATCH, "path", name, why, hint);
+	refusal_set(map->manager, &path->refusal, EVENT_PATH_MISMATCH, "path", name, why, hint);
 	if (reported)
 		return;
 	path_note(path, why);
-	events_tell_path(map->manager->events, EVENT_PATH_MISMATCH,
+	events_report_path(map->manager->events, EVENT_PATH_MISMATCH,
 			 &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
 			 map_name, "%s; %s", why, hint);
 }
@@ -220,7 +220,7 @@ static void update_mismatches(struct map *map)
 		path->attributes.mismatch = mismatch;
 		map->mismatched += mismatch != PATH_MISMATCH_NONE && dsm_path_in_service(&path->dsm);
 		if (mismatch == PATH_MISMATCH_NONE || !is_authoritative(path))
-			refusal_end(&path->refusal);
+			refusal_clear(&path->refusal);
 		else if (!undecided)
 			report_mismatch(path);
 	}
@@ -273,7 +273,7 @@ static void outdate_failed_paths(struct map *map)
 
 static bool differs_from_map(const struct path *path)
 {
-	const struct dsm_unit *unit = &path->map->unit;
+	const struct dsm_lun *unit = &path->map->unit;
 
 	return blocks_of(path) != unit->geometry.capacity_blocks ||
 	       path->dsm.unit.read_only != unit->read_only;

@@ -42,7 +42,7 @@ static struct map *find(struct manager *manager, const char *name, struct fault 
 	struct map *map = map_find(manager, name);
 
 	if (!map)
-		fault_because(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
+		fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
 	return map;
 }
 
@@ -103,17 +103,17 @@ static void apply(struct map_change *change)
 		    &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", record->stored.name, NULL,
 					     NULL },
 		    "%s", change->what);
-	no_path_expect(change->manager, record);
+	no_path_set_preexisting(change->manager, record);
 	if (!map)
 		return;
 	map->renamed |= renamed;
 	if (map->renamed)
-		command_brings_map(change->command, map->id);
+		command_await_map(change->command, map->id);
 	refusal_rename(map->refusal, "map", record->stored.name);
 	refusal_rename(map->second_user, "map", record->stored.name);
 	refusal_rename(map->full, "map", record->stored.name);
 	refusal_rename(map->unprotected, "map", record->stored.name);
-	map_rename_complaints(map);
+	map_alerts_rename(map);
 	port_switch_rename(map);
 	if (change->with_paths)
 		apply_settings(map);
@@ -181,7 +181,7 @@ static int submit(struct map_change **change, const struct manager_reply *reply,
 
 	if (memcmp(&(*change)->stored, &record->stored, sizeof(record->stored)) == 0 &&
 	    !changes_paths(*change))
-		return command_unneeded((*change)->manager, reply, record->stored.name,
+		return command_reply_unchanged((*change)->manager, reply, record->stored.name,
 					"the map is so already", fault);
 	code = store(*change, reply, fault);
 	if (code == 0)
@@ -250,7 +250,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	 */
 	if (named && strcmp(named->record->stored.name, name) == 0 &&
 	    removed_before(manager, "name", old_name(map, named->record, old)))
-		return command_unneeded(manager, reply, name, "was renamed already", fault);
+		return command_reply_unchanged(manager, reply, name, "was renamed already", fault);
 	found = find(manager, map, fault);
 	if (!found)
 		return -ENOENT;
@@ -281,7 +281,7 @@ int manager_map_alias(struct manager *manager, const char *map, const char *alia
 
 /* ---- removal ---- */
 
-void map_on_gone(struct map *map)
+void map_on_removed(struct map *map)
 {
 	if (!map->removing)
 		return;
@@ -290,17 +290,17 @@ void map_on_gone(struct map *map)
 	map->clients = 0;
 	map->looking = false;
 	map->no_queueing = false;
-	refusal_end(&map->second_user);
+	refusal_clear(&map->second_user);
 	free(take(map->published));
 	if (map->hidden && !map->leaving)
 		map_note(map, "removed by command");
 	command_release(take(map->removal));
 	if (map_record_excluded(map->record))
-		map_disband(map);
+		map_release_paths(map);
 	map_touch(map);
 }
 
-void map_on_kept(struct map *map, struct fault *fault)
+void map_on_remove_failed(struct map *map, struct fault *fault)
 {
 	if (!map->removing)
 		return;
@@ -339,7 +339,7 @@ void map_retire(struct map *map)
 	manager->setup.plane_ops->map_remove(manager->plane, map->id, false);
 }
 
-void map_leave(struct map *map)
+void map_remove_for_logout(struct map *map)
 {
 	map->hidden = true;
 	map->removing = true;
@@ -358,27 +358,27 @@ static void remove_map(struct map *map, bool force, struct command *command)
 	if (map->published)
 		ops->map_remove(manager->plane, map->id, force);
 	if (!map->published || !can_refuse(manager))
-		map_on_gone(map);
+		map_on_removed(map);
 }
 
 /* Replies to the removal of a map that does not exist. Its LUN may be gone. */
-static int answer_removal(struct manager *manager, const char *name, const struct manager_reply *reply,
+static int reply_to_missing_map(struct manager *manager, const char *name, const struct manager_reply *reply,
 			  struct fault *fault)
 {
-	const struct map_record *record = map_record_called(manager, name);
-	struct removed_others others = { 0 };
+	const struct map_record *record = map_record_find_by_name(manager, name);
+	struct removed_suggestions others = { 0 };
 	const struct map *map;
 
-	if (record && map_was_there(manager, record->stored.wwid))
+	if (record && map_is_preexisting(manager, record->stored.wwid))
 		return fault_set(fault, -EBUSY,
 				 "map %s was there before the daemon's start, and no path has led to it since: it ends "
 				 "with the logout of its sessions",
 				 record->stored.name);
 	if (record)
-		return command_unneeded(manager, reply, name, "it is not there", fault);
+		return command_reply_unchanged(manager, reply, name, "it is not there", fault);
 	list_for_each(map, &manager->maps, node)
-		removed_offer(&others, map->record->stored.name);
-	return removed_answer(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
+		removed_suggest(&others, map->record->stored.name);
+	return removed_reply(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
 }
 
 int manager_map_remove(struct manager *manager, const char *map, bool force,
@@ -388,20 +388,20 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 	struct command *command;
 
 	if (!found)
-		return answer_removal(manager, map, reply, fault);
+		return reply_to_missing_map(manager, map, reply, fault);
 	if (found->hidden && !found->removing)
-		return command_unneeded(manager, reply, map, "it was removed already", fault);
+		return command_reply_unchanged(manager, reply, map, "it was removed already", fault);
 	if (found->removing)
 		return fault_set(fault, -EALREADY, "map %s is being removed",
 				 found->record->stored.name);
-	if (!found->published && map_was_there(manager, found->record->stored.wwid))
+	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
 		return fault_set(fault, -EBUSY,
 				 "map %s was there before the daemon's start, and is not taken over yet: try "
 				 "it again",
 				 found->record->stored.name);
 	/* A data plane that can refuse a removal has more recent information about users. */
 	if (found->clients > 0 && !force && !can_refuse(manager))
-		return fault_because(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
+		return fault_set_cause(fault, CAUSE_MAP_IN_USE, -EBUSY, "map %s has %u user%s",
 				     found->record->stored.name, found->clients,
 				     found->clients == 1 ? "" : "s");
 	if (command_new(manager, reply, &command, fault) < 0)
@@ -428,7 +428,7 @@ static size_t fill_policy_paths(const struct map *map, struct policy_path paths[
 }
 
 /* Stores path settings by target and portal, because path IDs do not survive a restart. */
-static int keep_settings(struct map_change *change, const struct map *map,
+static int copy_path_settings(struct map_change *change, const struct map *map,
 			 const struct policy_path_setting *settings, size_t count,
 			 struct fault *fault)
 {
@@ -471,7 +471,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		return -EPERM;
 	ops = policy ? policy_find(policy) : found->policy;
 	if (!ops)
-		return fault_because(fault, CAUSE_BAD_POLICY, -EINVAL,
+		return fault_set_cause(fault, CAUSE_BAD_POLICY, -EINVAL,
 				     "there is no policy %s; there are %s", policy ? policy : "",
 				     policy_names());
 	code = policy_check(ops, paths, fill_policy_paths(found, paths), settings, setting_count,
@@ -487,7 +487,7 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 		change->stored.specified |= STORE_MAP_POLICY;
 		snprintf(change->stored.policy, sizeof(change->stored.policy), "%s", ops->name);
 	}
-	code = keep_settings(change, found, settings, setting_count, fault);
+	code = copy_path_settings(change, found, settings, setting_count, fault);
 	return code < 0 ? code : submit(&change, reply, fault);
 }
 
@@ -520,11 +520,11 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 			const struct manager_reply *reply, struct fault *fault)
 {
 	const char *name = record->stored.name;
-	const bool awaited = unit_map_is_awaited(manager, record->stored.wwid);
+	const bool awaited = map_awaits_adoption(manager, record->stored.wwid);
 	struct command *command;
 
 	if (!awaited && record->map->no_queueing == !on)
-		return command_unneeded(manager, reply, name, "the map is so already", fault);
+		return command_reply_unchanged(manager, reply, name, "the map is so already", fault);
 	if (command_new(manager, reply, &command, fault) < 0)
 		return -ENOMEM;
 	events_emit(manager->events, &(struct event_subject){ MANAGER_EVENT_NOTICE, "map", name, NULL, NULL },
@@ -533,7 +533,7 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
 		record->map->no_queueing = !on;
 		map_touch(record->map);
 	} else if (on) {
-		no_path_expect(manager, record);
+		no_path_set_preexisting(manager, record);
 	} else {
 		manager->setup.plane_ops->map_expect(manager->plane, record->stored.wwid, PLANE_NO_PATH_FAIL, 0);
 	}
@@ -546,10 +546,10 @@ static int set_queueing(struct manager *manager, struct map_record *record, bool
  */
 static struct map_record *find_record(struct manager *manager, const char *name, struct fault *fault)
 {
-	struct map_record *record = map_record_called(manager, name);
+	struct map_record *record = map_record_find_by_name(manager, name);
 	struct map *map;
 
-	if (record && unit_map_is_awaited(manager, record->stored.wwid))
+	if (record && map_awaits_adoption(manager, record->stored.wwid))
 		return record;
 	map = find(manager, name, fault);
 	return map ? map->record : NULL;
@@ -561,7 +561,7 @@ int manager_map_set(struct manager *manager, const char *map,
 {
 	cleanup(free_changep) struct map_change *change = NULL;
 	struct map_record *record = find_record(manager, map, fault);
-	const uint32_t most_ms = 86400000;
+	const uint32_t max_timeout_ms = 86400000;
 	int code;
 
 	if (!record)
@@ -569,9 +569,9 @@ int manager_map_set(struct manager *manager, const char *map,
 	if (options->queueing)
 		return set_queueing(manager, record, *options->queueing, reply, fault);
 	if (options->no_path && *options->no_path == PLANE_NO_PATH_TIMEOUT &&
-	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > most_ms))
+	    (options->no_path_timeout_ms == 0 || options->no_path_timeout_ms > max_timeout_ms))
 		return fault_set(fault, -EINVAL, "no_path_timeout=%u: must be 1 to %u ms",
-				 options->no_path_timeout_ms, most_ms);
+				 options->no_path_timeout_ms, max_timeout_ms);
 	if ((options->failback &&
 	     map_record_may_set(record, STORE_MAP_FAILBACK, "failback", fault) < 0) ||
 	    ((options->no_path || options->no_path_auto) &&
@@ -598,19 +598,19 @@ int manager_map_set(struct manager *manager, const char *map,
 	return submit(&change, reply, fault);
 }
 
-static void on_made(struct map *map)
+static void on_table_loaded(struct map *map)
 {
 	map->refused = false;
 	map->trouble[0] = '\0';
 	map_touch(map);
 }
 
-void map_on_trouble(struct map *map, const struct fault *fault)
+void map_on_load_error(struct map *map, const struct fault *fault)
 {
 	char device[32];
 
 	if (fault->code == 0) {
-		on_made(map);
+		on_table_loaded(map);
 		return;
 	}
 	map->refused = can_refuse(map->manager) && !*map_device(map, device);
@@ -620,13 +620,13 @@ void map_on_trouble(struct map *map, const struct fault *fault)
 		return;
 	snprintf(map->trouble, sizeof(map->trouble), "%.*s", (int)sizeof(map->trouble) - 1,
 		 fault->text);
-	events_tell(map->manager->events, EVENT_MAP_NOT_MADE,
+	events_report(map->manager->events, EVENT_MAP_LOAD_FAILED,
 		    &(struct event_subject){ MANAGER_EVENT_ERROR, "map", map->record->stored.name,
 					     NULL, NULL },
 		    "%s", fault->text);
 }
 
-void map_on_shared(struct map *map, const struct fault *fault)
+void map_on_outside_user(struct map *map, const struct fault *fault)
 {
 	static const char hint[] = "end that, and use the map; allow-second-user = yes in [map] of "
 				   "pathd.conf ends this check";
@@ -637,18 +637,18 @@ void map_on_shared(struct map *map, const struct fault *fault)
 	char why[FAULT_TEXT_MAX];
 
 	if (fault->code == 0) {
-		refusal_end(&map->second_user);
+		refusal_clear(&map->second_user);
 		events_emit(map->manager->events, &subject, "its unit has no user beside it any more");
 		return;
 	}
 	if (map->config->allow_second_user) { /* map_on_load_error() emits the event */
 		snprintf(why, sizeof(why), "it cannot fail over to one of its paths: %.200s", fault->text);
-		refusal_keep(map->manager, &map->second_user, EVENT_MAP_NOT_MADE, "map", name, why,
+		refusal_set(map->manager, &map->second_user, EVENT_MAP_LOAD_FAILED, "map", name, why,
 			     "it takes that path when this use has ended");
 		return;
 	}
 	snprintf(why, sizeof(why), "its unit has another user, which destroys data: %.200s",
 		 fault->text);
-	refusal_keep(map->manager, &map->second_user, EVENT_UNIT_SHARED, "map", name, why, hint);
-	events_tell(map->manager->events, EVENT_UNIT_SHARED, &subject, "%s; %s", why, hint);
+	refusal_set(map->manager, &map->second_user, EVENT_LUN_USED_OUTSIDE_MAP, "map", name, why, hint);
+	events_report(map->manager->events, EVENT_LUN_USED_OUTSIDE_MAP, &subject, "%s; %s", why, hint);
 }

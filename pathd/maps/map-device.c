@@ -8,7 +8,7 @@
 #include "maps.h"
 #include "manager/timer.h"
 
-#define LOOK_AGAIN_MS 20
+#define POLL_INTERVAL_MS 20
 
 bool map_can_be_opened(const struct map *map)
 {
@@ -29,7 +29,7 @@ void map_await_device(struct map *map)
 }
 
 /* A map that has no path, is blocked or failed to load will not get a device soon. */
-static bool will_come(const struct map *map)
+static bool expects_device(const struct map *map)
 {
 	return !map->refused && !map->published->blocked && map_usable(map, NULL) > 0;
 }
@@ -45,7 +45,7 @@ const struct map *map_without_device(struct manager *manager,
 		if (!map->published ||
 		    manager->setup.plane_ops->map_ready(manager->plane, map->id))
 			list_remove(&map->awaited);
-		else if (will_come(map) && counts(owner, map))
+		else if (expects_device(map) && counts(owner, map))
 			return map;
 	}
 	return NULL;
@@ -57,11 +57,11 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	return 0;
 }
 
-bool map_devices_look_again(struct manager *manager)
+bool map_devices_poll_later(struct manager *manager)
 {
 	if (!manager->devices_timer &&
 	    timer_new(manager->setup.event, on_timer, manager, &manager->devices_timer, NULL) < 0)
 		return false;
-	timer_set(manager->devices_timer, manager_now_ms(manager) + LOOK_AGAIN_MS);
+	timer_set(manager->devices_timer, manager_now_ms(manager) + POLL_INTERVAL_MS);
 	return true;
 }

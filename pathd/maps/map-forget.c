@@ -16,7 +16,7 @@
 #include "reservation.h"
 
 /* A purge that is being written to the state database. */
-struct forgetting {
+struct purge {
 	struct manager *manager;
 	struct command *command;
 	struct map_record *record; /* owned, unregistered: the LUN would now count as new */
@@ -46,26 +46,26 @@ struct json_object *manager_describe_gone_maps(struct manager *manager)
 
 static void on_removed(void *owner, int code, const struct fault *fault)
 {
-	cleanup(freep) struct forgetting *forgetting = owner;
-	struct map_record *record = forgetting->record;
+	cleanup(freep) struct purge *purge = owner;
+	struct map_record *record = purge->record;
 
 	if (code < 0)
-		command_fail(forgetting->command, fault);
-	if (code < 0 && !map_record_find(forgetting->manager, record->stored.wwid)) {
-		map_record_read_wish(forgetting->manager, record); /* after a possible reload */
-		map_record_list(forgetting->manager, record);
+		command_fail(purge->command, fault);
+	if (code < 0 && !map_record_find(purge->manager, record->stored.wwid)) {
+		map_record_link_config(purge->manager, record); /* after a possible reload */
+		map_record_register(purge->manager, record);
 	} else {
-		removed_note(forgetting->manager, "map", record->stored.name);
-		removed_note(forgetting->manager, "map", record->stored.wwid);
-		known_forget(forgetting->manager, record->stored.wwid);
-		unit_records_forget(forgetting->manager, record);
+		removed_note(purge->manager, "map", record->stored.name);
+		removed_note(purge->manager, "map", record->stored.wwid);
+		boot_maps_remove(purge->manager, record->stored.wwid);
+		lun_records_purge(purge->manager, record);
 		map_record_free(record);
 	}
-	command_release(forgetting->command);
+	command_release(purge->command);
 }
 
 /* Returns the reservation state that would be lost if the LUN returned after a purge, or NULL. */
-static const char *find_tie(const struct manager *manager, const struct map_record *record)
+static const char *find_purge_blocker(const struct manager *manager, const struct map_record *record)
 {
 	switch (record->reservation.intent) {
 	case DSM_RESERVATION_IN:
@@ -75,75 +75,75 @@ static const char *find_tie(const struct manager *manager, const struct map_reco
 	case DSM_RESERVATION_LOST:
 		return "this node has lost its key";
 	case DSM_RESERVATION_FOREIGN:
-	case DSM_RESERVATION_TWIN:
+	case DSM_RESERVATION_DUPLICATE_ID:
 		return "others have keys";
 	case DSM_RESERVATION_NEW:
 	case DSM_RESERVATION_OUT:
 		break;
 	}
-	return reservation_open_fence(manager, record) ? "a fence is open" : NULL;
+	return reservation_pending_fence(manager, record) ? "a fence is open" : NULL;
 }
 
 static int check(const struct manager *manager, const struct map_record *record, bool force,
 		 struct fault *fault)
 {
-	const char *tie;
+	const char *blocker;
 
 	if (record->map)
-		return fault_because(fault, CAUSE_UNIT_THERE, -EBUSY, "the unit of map %s is there",
+		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY, "the unit of map %s is there",
 				     record->stored.name);
 	if (record->changing)
 		return fault_set(fault, -EALREADY, "map %s is being changed", record->stored.name);
-	tie = force ? NULL : find_tie(manager, record);
-	if (tie)
-		return fault_because(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+	blocker = force ? NULL : find_purge_blocker(manager, record);
+	if (blocker)
+		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				     "%s on the unit of map %s; if that is gone for good, force it",
-				     tie, record->stored.name);
+				     blocker, record->stored.name);
 	return 0;
 }
 
-static int answer(struct manager *manager, const char *name, const struct manager_reply *reply,
+static int reply_to_unknown_map(struct manager *manager, const char *name, const struct manager_reply *reply,
 		  struct fault *fault)
 {
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	const struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
 		if (!record->map)
-			removed_offer(&others, record->stored.name);
-	return removed_answer(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
+			removed_suggest(&others, record->stored.name);
+	return removed_reply(manager, reply, "map", name, &others, CAUSE_NO_MAP, fault);
 }
 
-int manager_map_forget(struct manager *manager, const char *map, bool force,
+int manager_map_purge(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) struct forgetting *forgetting = calloc(1, sizeof(*forgetting));
-	struct map_record *record = map_record_called(manager, map);
+	cleanup(freep) struct purge *purge = calloc(1, sizeof(*purge));
+	struct map_record *record = map_record_find_by_name(manager, map);
 	struct store_change removals[] = { { .kind = STORE_REMOVE_MAP },
 					   { .kind = STORE_REMOVE_RESERVATION } };
 	int code;
 
 	if (!record)
-		return answer(manager, map, reply, fault);
+		return reply_to_unknown_map(manager, map, reply, fault);
 	code = check(manager, record, force, fault);
 	if (code < 0)
 		return code;
-	if (!forgetting)
+	if (!purge)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
-	forgetting->manager = manager;
-	forgetting->record = record;
+	purge->manager = manager;
+	purge->record = record;
 	removals[0].map = record->stored;
 	memcpy(removals[1].reservation.wwid, record->stored.wwid,
 	       sizeof(removals[1].reservation.wwid));
-	code = command_new(manager, reply, &forgetting->command, fault);
+	code = command_new(manager, reply, &purge->command, fault);
 	if (code < 0)
 		return code;
-	code = manager_store(manager, removals, ARRAY_SIZE(removals), on_removed, forgetting, fault);
+	code = manager_store(manager, removals, ARRAY_SIZE(removals), on_removed, purge, fault);
 	if (code < 0) {
-		command_drop(forgetting->command);
+		command_drop(purge->command);
 		return code;
 	}
-	map_record_unlist(manager, record);
-	take(forgetting);
+	map_record_unregister(manager, record);
+	take(purge);
 	return 0;
 }

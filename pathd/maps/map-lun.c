@@ -56,7 +56,7 @@ static void store_first_lun(struct map_record *record, const struct path *path)
 	struct store_map_lun lun = { .lun = path->lun };
 
 	/* Some ports of other transports have no name that survives a reboot. */
-	if (nexus_storage(path->nexus) != path->nexus->target)
+	if (nexus_array_name(path->nexus) != path->nexus->target)
 		return;
 	memcpy(lun.wwid, record->stored.wwid, sizeof(lun.wwid));
 	snprintf(lun.target_name, sizeof(lun.target_name), "%s", path->nexus->target);
@@ -134,8 +134,8 @@ static bool is_in_kernel_map(const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 	char wwid[PLANE_NAME_MAX] = "";
 
-	if (manager->setup.plane_ops->unit_map)
-		manager->setup.plane_ops->unit_map(manager->plane, path->nexus->id, path->lun, wwid);
+	if (manager->setup.plane_ops->lun_map_wwid)
+		manager->setup.plane_ops->lun_map_wwid(manager->plane, path->nexus->id, path->lun, wwid);
 	return wwid[0] != '\0';
 }
 
@@ -147,7 +147,7 @@ static bool must_wait(const struct path *path)
 
 	if (path->nexus->number == 0 || unprobed < path->lun)
 		return true;
-	if (!map_was_there(path->nexus->manager, path->dsm.unit.identity.wwid) ||
+	if (!map_is_preexisting(path->nexus->manager, path->dsm.unit.identity.wwid) ||
 	    is_in_kernel_map(path))
 		return false;
 	/* The kernel's map may be mounted, so its LUN takes precedence over a lower one. */
@@ -205,7 +205,7 @@ static bool confirm_original(struct path *original, struct path *path)
 	if (original->dsm.verified && original->inquiries >= path->duplicate_inquiry)
 		return true;
 	if (!original->left_alone)
-		path_ask(original);
+		path_check_now(original);
 	return false;
 }
 
@@ -227,7 +227,7 @@ static enum lun_choice refuse(struct map *map, const struct map_record *record, 
 	char why[FAULT_TEXT_MAX];
 	uint32_t number = 0;
 
-	if (map && map->path_count > 0 && map->config->join == CONFIG_JOIN_PROVEN)
+	if (map && map->path_count > 0 && map->config->join == CONFIG_JOIN_VERIFIED)
 		return LUN_VERIFY;
 	scsi_lun_number(map_lun, &number);
 	snprintf(why, sizeof(why), "it has the same WWID as LUN %u%s%s on this target, and may be a clone",

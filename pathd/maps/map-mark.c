@@ -12,21 +12,21 @@
 #include "pathd/dsm-mark.h"
 #include "task.h"
 
-#define SOON_MS 2000   /* our limit: retry delay if a path did not respond */
-#define LATER_MS 60000 /* our limit: retry delay if other hosts had keys registered */
+#define RETRY_MS 2000   /* our limit: retry delay if a path did not respond */
+#define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */
 
-const char mark_hint[] =
+const char verify_lun_hint[] =
 	"if it is the same unit, name both targets in same-storage of [claim] in pathd.conf; if not, give it "
 	"another identity on the storage";
 
-static const char again_hint[] = "it is asked again in a moment";
+static const char retry_hint[] = "it is asked again in a moment";
 
 struct mark {
 	struct path *path;
 	uint32_t map_id;
 	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
 	struct task *task;
-	struct dsm_mark machine; /* after a failure, the path waits for a retry or its next login */
+	struct dsm_probe_key machine; /* after a failure, the path waits for a retry or its next login */
 };
 
 static bool is_up(const struct path *path)
@@ -36,7 +36,7 @@ static bool is_up(const struct path *path)
 }
 
 /* Chooses the map's path to compare with. Prefers one on which this node's key is registered. */
-static struct path *choose_known(const struct map *map)
+static struct path *choose_reference_path(const struct map *map)
 {
 	struct path *known = NULL;
 	struct path *path;
@@ -55,20 +55,20 @@ static void refuse(struct mark *mark, const struct fault *fault)
 	const uint64_t now_ms = manager_now_ms(mark->task->manager);
 	const bool known = fault->code == -EXDEV || fault->code == -EOPNOTSUPP;
 	const bool busy = fault->code == -EBUSY;
-	const char *hint = mark->duplicate_lun ? duplicate_lun_hint : mark_hint;
+	const char *hint = mark->duplicate_lun ? duplicate_lun_hint : verify_lun_hint;
 
-	map_refuse_path(mark->path, fault->text, known || busy ? hint : again_hint);
+	map_refuse_path(mark->path, fault->text, known || busy ? hint : retry_hint);
 	if (!known)
-		task_sleep_until(mark->task, now_ms + (busy ? LATER_MS : SOON_MS));
+		task_sleep_until(mark->task, now_ms + (busy ? BUSY_RETRY_MS : RETRY_MS));
 }
 
-static void conclude(struct mark *mark, struct fault *fault)
+static void finish_verification(struct mark *mark, struct fault *fault)
 {
 	struct path *path = mark->path;
 	struct map *map = map_by_id(path->nexus->manager, mark->map_id);
 
 	if (!map) {
-		mark_end(path);
+		map_verify_lun_end(path);
 		map_place_path(path);
 		return;
 	}
@@ -77,7 +77,7 @@ static void conclude(struct mark *mark, struct fault *fault)
 		if (mark->duplicate_lun)
 			path->same_lu_map_id = map->id;
 		map_remember_target(map, path->nexus);
-		mark_end(path);
+		map_verify_lun_end(path);
 	} else {
 		fault_prefix(fault, "not joined with map %s", map->record->stored.name);
 		refuse(mark, fault);
@@ -110,14 +110,14 @@ static void step(struct mark *mark, const struct dsm_probe_event *event)
 		.outcome.transport = DSM_TRANSPORT_NO_CONNECTION,
 	};
 	struct fault fault = { 0 };
-	int action = dsm_mark_handle(&mark->machine, event, &fault);
+	int action = dsm_probe_key_handle(&mark->machine, event, &fault);
 
 	while (action == DSM_PROBE_SEND && !send_command(mark))
-		action = dsm_mark_handle(&mark->machine, &not_sent, &fault);
+		action = dsm_probe_key_handle(&mark->machine, &not_sent, &fault);
 	if (action == DSM_PROBE_SLEEP)
 		task_sleep_until(mark->task, mark->machine.series.wake_ms);
 	else if (action == DSM_PROBE_DONE || action < 0)
-		conclude(mark, &fault);
+		finish_verification(mark, &fault);
 }
 
 static void on_command(struct task *task, const struct plane_result *result)
@@ -146,11 +146,11 @@ static void on_tick(struct task *task)
 		step(mark, &tick);
 		return;
 	}
-	mark_end(path);
+	map_verify_lun_end(path);
 	map_place_path(path);
 }
 
-static const struct task_ops mark_ops = {
+static const struct task_ops verification_ops = {
 	.data_bytes = SCSI_PR_IN_MAX,
 	.step = on_command,
 	.tick = on_tick,
@@ -158,12 +158,12 @@ static const struct task_ops mark_ops = {
 
 /* ---- starting and stopping ---- */
 
-static void read_config(const struct map *map, const struct path *path, struct dsm_mark_config *out)
+static void read_config(const struct map *map, const struct path *path, struct dsm_probe_key_config *out)
 {
 	const struct manager *manager = map->manager;
-	const struct path *known = choose_known(map);
+	const struct path *known = choose_reference_path(map);
 
-	*out = (struct dsm_mark_config){
+	*out = (struct dsm_probe_key_config){
 		.host = manager->node.stored.host_random,
 		.known = known ? known->id : 0,
 		.fresh = path->id,
@@ -176,14 +176,14 @@ static void read_config(const struct map *map, const struct path *path, struct d
 	memcpy(out->isid, known->nexus->isid->bytes, sizeof(out->isid));
 }
 
-static struct mark *mark_new(struct map *map, struct path *path)
+static struct mark *verification_new(struct map *map, struct path *path)
 {
 	struct mark *mark = calloc(1, sizeof(*mark));
-	struct dsm_mark_config config;
+	struct dsm_probe_key_config config;
 
 	if (!mark)
 		return NULL;
-	mark->task = task_new(path->nexus, &mark_ops);
+	mark->task = task_new(path->nexus, &verification_ops);
 	if (!mark->task) {
 		free(mark);
 		return NULL;
@@ -196,21 +196,21 @@ static struct mark *mark_new(struct map *map, struct path *path)
 	/* This node's key proves nothing here: a clone on the same target may list the same port. */
 	if (mark->duplicate_lun)
 		config.key = 0;
-	dsm_mark_init(&mark->machine, &config);
+	dsm_probe_key_init(&mark->machine, &config);
 	return mark;
 }
 
-void mark_begin(struct map *map, struct path *path)
+void map_verify_lun_begin(struct map *map, struct path *path)
 {
 	struct manager *manager = map->manager;
 
 	if (path->mark && path->mark->map_id != map->id)
-		mark_end(path);
+		map_verify_lun_end(path);
 	path->unplaced = true;
-	unit_index_put(&manager->waiting_by_unit, &path->waiting, &path->dsm.unit.identity, path);
+	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
 	if (path->mark || map->marked || !is_up(path))
 		return;
-	path->mark = mark_new(map, path);
+	path->mark = verification_new(map, path);
 	if (!path->mark)
 		return;
 	map->marked = path;
@@ -218,7 +218,7 @@ void mark_begin(struct map *map, struct path *path)
 						     .now_ms = manager_now_ms(manager) });
 }
 
-void mark_end(struct path *path)
+void map_verify_lun_end(struct path *path)
 {
 	struct mark *mark = take(path->mark);
 	struct map *map;

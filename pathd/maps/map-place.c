@@ -10,7 +10,7 @@
 #include "pathd/dsm-group.h"
 #include "pathd/log.h"
 
-static const char lookalike_hint[] =
+static const char duplicate_wwid_hint[] =
 	"if they are two units, give one another serial number on the storage; if they are one, name "
 	"both targets in same-storage of [claim] in pathd.conf, log out from one and in again";
 
@@ -20,15 +20,15 @@ void map_refuse_path(struct path *path, const char *why, const char *hint)
 
 	path_name(path, name);
 	if (hint)
-		refusal_keep(path->nexus->manager, &path->refusal, EVENT_UNIT_LEFT_OUT, "path", name,
+		refusal_set(path->nexus->manager, &path->refusal, EVENT_LUN_SKIPPED, "path", name,
 			     why, hint);
 	else
-		refusal_end(&path->refusal);
+		refusal_clear(&path->refusal);
 	if (path->unplaced && strncmp(path->last_event, why, sizeof(path->last_event) - 1) == 0)
 		return;
 	path->unplaced = true;
 	path_note(path, why);
-	events_tell(path->nexus->manager->events, EVENT_UNIT_LEFT_OUT,
+	events_report(path->nexus->manager->events, EVENT_LUN_SKIPPED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
 		    "in no map: %s%s%s", why, hint ? "; " : "", hint ? hint : "");
 }
@@ -50,10 +50,10 @@ static void join(struct map *map, struct path *path)
 	if (path->unplaced) /* replace the reason why it was in no map */
 		path_note(path, "has joined its map");
 	path->unplaced = false;
-	refusal_end(&path->refusal);
-	mark_end(path);
+	refusal_clear(&path->refusal);
+	map_verify_lun_end(path);
 	path->dsm.config = &map->path_config;
-	path_retime(path);
+	path_update_timer(path);
 	list_append(&map->paths, &path->in_map);
 	map->path_count++;
 	map->in_service += dsm_path_in_service(&path->dsm);
@@ -70,20 +70,20 @@ static void join(struct map *map, struct path *path)
 
 static void stop_waiting(struct path *path)
 {
-	unit_index_remove(&path->nexus->manager->waiting_by_unit, &path->waiting);
+	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
 	list_remove(&path->skipped);
 }
 
 /* This is not reported as a problem, because most hosts have such disks. */
-static void leave(struct path *path, const char *why)
+static void leave_unused(struct path *path, const char *why)
 {
 	path->unplaced = true;
 	path->left_alone = true;
-	refusal_end(&path->refusal);
+	refusal_clear(&path->refusal);
 	path_note(path, why);
 }
 
-static void describe(const struct map *lookalike, const struct path *path, char why[FAULT_TEXT_MAX])
+static void describe_duplicate(const struct map *lookalike, const struct path *path, char why[FAULT_TEXT_MAX])
 {
 	snprintf(why, FAULT_TEXT_MAX,
 		 "not joined with map %s: %.100s shows the same identity, but none that is unique in "
@@ -91,22 +91,22 @@ static void describe(const struct map *lookalike, const struct path *path, char 
 }
 
 /* @another: the result of find_second_path(); @lookalike: a map with a duplicate WWID, or NULL */
-static void wait_for_another(struct path *path, enum dsm_join another, const struct map *lookalike)
+static void wait_for_second_path(struct path *path, enum dsm_join another, const struct map *lookalike)
 {
 	struct manager *manager = path->nexus->manager;
 	char why[FAULT_TEXT_MAX];
 	char name[32];
 
-	leave(path, another == DSM_JOIN_LOOKALIKE
+	leave_unused(path, another == DSM_JOIN_DUPLICATE_WWID
 			    ? "left alone: another disk shows the same identity, but none that is "
 			      "unique in the world: see same-storage"
 			    : "left alone: its unit has no other path");
-	unit_index_put(&manager->waiting_by_unit, &path->waiting, &path->dsm.unit.identity, path);
+	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
 	if (!lookalike)
 		return;
 	path_name(path, name);
-	describe(lookalike, path, why);
-	refusal_keep(manager, &path->refusal, EVENT_UNIT_LOOKALIKE, "path", name, why, lookalike_hint);
+	describe_duplicate(lookalike, path, why);
+	refusal_set(manager, &path->refusal, EVENT_LUN_DUPLICATE_WWID, "path", name, why, duplicate_wwid_hint);
 }
 
 static const struct config_map *config_of(const struct path *path)
@@ -117,20 +117,20 @@ static const struct config_map *config_of(const struct path *path)
 			      product->product);
 }
 
-static enum dsm_join compare(const struct dsm_unit *unit, const struct path *path,
-			     bool same_storage, bool allow_weak_id, struct fault *fault)
+static enum dsm_join compare(const struct dsm_lun *unit, const struct path *path,
+			     bool same_array, bool allow_weak_id, struct fault *fault)
 {
-	return same_storage ? dsm_group_join(unit, &path->dsm.unit, allow_weak_id, fault)
-			    : dsm_group_join_elsewhere(unit, &path->dsm.unit, fault);
+	return same_array ? dsm_group_join(unit, &path->dsm.unit, allow_weak_id, fault)
+			    : dsm_group_join_other_array(unit, &path->dsm.unit, fault);
 }
 
 /*
  * Returns the best match among the other waiting paths. DSM_JOIN_MEMBER: one reaches the same LUN.
  */
-static enum dsm_join find_another(struct path *path)
+static enum dsm_join find_second_path(struct path *path)
 {
-	struct unit_walk walk = {
-		.index = &path->nexus->manager->waiting_by_unit,
+	struct lun_index_iter walk = {
+		.index = &path->nexus->manager->waiting_by_lun,
 		.identity = &path->dsm.unit.identity,
 	};
 	const bool allow_weak_id = config_of(path)->allow_weak_id;
@@ -138,14 +138,14 @@ static enum dsm_join find_another(struct path *path)
 	struct fault unused;
 	struct path *other;
 
-	while (nearest != DSM_JOIN_MEMBER && (other = unit_walk_next(&walk))) {
+	while (nearest != DSM_JOIN_MEMBER && (other = lun_index_next(&walk))) {
 		enum dsm_join join;
 
 		if (other == path || other->nexus == path->nexus || !other->left_alone)
 			continue;
-		join = compare(&other->dsm.unit, path, nexus_same_storage(other->nexus, path->nexus),
+		join = compare(&other->dsm.unit, path, nexus_same_array(other->nexus, path->nexus),
 			       allow_weak_id, &unused);
-		if (join == DSM_JOIN_MEMBER || join == DSM_JOIN_LOOKALIKE)
+		if (join == DSM_JOIN_MEMBER || join == DSM_JOIN_DUPLICATE_WWID)
 			nearest = join;
 	}
 	return nearest;
@@ -154,14 +154,14 @@ static enum dsm_join find_another(struct path *path)
 void map_place_waiting(const struct map *map)
 {
 	struct path *waiting[POLICY_PATHS_MAX];
-	struct unit_walk walk = {
-		.index = &map->manager->waiting_by_unit,
+	struct lun_index_iter walk = {
+		.index = &map->manager->waiting_by_lun,
 		.identity = &map->unit.identity,
 	};
 	struct path *path;
 	size_t count = 0;
 
-	while (count < POLICY_PATHS_MAX && (path = unit_walk_next(&walk)))
+	while (count < POLICY_PATHS_MAX && (path = lun_index_next(&walk)))
 		waiting[count++] = path;
 	for (size_t i = 0; i < count; i++)
 		map_place_path(waiting[i]);
@@ -169,7 +169,7 @@ void map_place_waiting(const struct map *map)
 
 /* ---- finding or creating the map ---- */
 
-static bool is_nearer(const struct map *map, const struct map *than, const struct nexus *nexus)
+static bool is_better_match(const struct map *map, const struct map *than, const struct nexus *nexus)
 {
 	const bool has = map_has_target(map, nexus->target);
 
@@ -184,7 +184,7 @@ static const char *refusal_hint(int code)
 	case -ENOMEM:
 		return "log out from the target and in again when there is memory";
 	case -EXDEV:
-		return mark_hint;
+		return verify_lun_hint;
 	case -EACCES:
 		return "if it is no impostor, log in to all targets of the unit in the same way, or set "
 		       "join = any in [map] of pathd.conf";
@@ -195,7 +195,7 @@ static const char *refusal_hint(int code)
 }
 
 /** The maps whose identity matches that of a path. */
-struct finding {
+struct map_match {
 	struct map *map;       /* the map that the path belongs to, or NULL */
 	struct map *lookalike; /* a map with the same WWID on another array, or NULL */
 	struct fault fault;    /* if ->code is not 0, the path must not join ->map */
@@ -205,34 +205,34 @@ struct finding {
  * Finds the map of the path's LUN. Prefers a map that already uses the path's target, then the
  * oldest.
  */
-static void find_map(struct path *path, struct finding *out)
+static void find_map(struct path *path, struct map_match *out)
 {
-	struct unit_walk walk = {
-		.index = &path->nexus->manager->maps_by_unit,
+	struct lun_index_iter walk = {
+		.index = &path->nexus->manager->maps_by_lun,
 		.identity = &path->dsm.unit.identity,
 	};
 	struct map *map;
 
-	*out = (struct finding){ 0 };
-	while ((map = unit_walk_next(&walk))) {
+	*out = (struct map_match){ 0 };
+	while ((map = lun_index_next(&walk))) {
 		struct fault fault = { 0 };
 
-		switch (compare(&map->unit, path, map_is_of_storage(map, path->nexus),
+		switch (compare(&map->unit, path, map_is_on_array(map, path->nexus),
 				map->allow_weak_id, &fault)) {
 		case DSM_JOIN_OTHER:
 			break;
-		case DSM_JOIN_LOOKALIKE:
+		case DSM_JOIN_DUPLICATE_WWID:
 			out->lookalike = map;
 			break;
 		case DSM_JOIN_MEMBER:
 		case DSM_JOIN_REFUSED:
-			if (out->map && !is_nearer(map, out->map, path->nexus))
+			if (out->map && !is_better_match(map, out->map, path->nexus))
 				break;
 			/* map-attributes.c decides which size is right. */
 			if (fault.code == -EFBIG && map_knows_lun(map, path))
 				fault = (struct fault){ 0 };
 			if (fault.code == 0)
-				map_record_admits(map->record, map, map->config, path, &fault);
+				map_record_check_auth(map->record, map, map->config, path, &fault);
 			out->map = map;
 			out->fault = fault;
 			break;
@@ -241,59 +241,59 @@ static void find_map(struct path *path, struct finding *out)
 }
 
 /* pathd cannot determine whether the two LUNs hold the same data, so it warns the administrator. */
-static void tell_lookalike(struct map *map, const struct map *other, const struct path *path)
+static void report_duplicate_wwid(struct map *map, const struct map *other, const struct path *path)
 {
 	struct manager *manager = map->manager;
 	const char *name = map->record->stored.name;
 	char why[FAULT_TEXT_MAX];
 
-	describe(other, path, why);
+	describe_duplicate(other, path, why);
 	map->lookalike = other->id;
-	refusal_keep(manager, &map->refusal, EVENT_UNIT_LOOKALIKE, "map", name, why, lookalike_hint);
-	events_tell(manager->events, EVENT_UNIT_LOOKALIKE,
+	refusal_set(manager, &map->refusal, EVENT_LUN_DUPLICATE_WWID, "map", name, why, duplicate_wwid_hint);
+	events_report(manager->events, EVENT_LUN_DUPLICATE_WWID,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
-		    "%s; %s", why, lookalike_hint);
+		    "%s; %s", why, duplicate_wwid_hint);
 }
 
-void map_end_refusals(const struct map *map)
+void map_clear_duplicate_warnings(const struct map *map)
 {
-	struct unit_walk walk = {
-		.index = &map->manager->maps_by_unit,
+	struct lun_index_iter walk = {
+		.index = &map->manager->maps_by_lun,
 		.identity = &map->unit.identity,
 	};
 	struct map *other;
 
-	while ((other = unit_walk_next(&walk)))
+	while ((other = lun_index_next(&walk)))
 		if (other->lookalike == map->id)
-			refusal_end(&other->refusal);
+			refusal_clear(&other->refusal);
 }
 
 /*
  * The first path after a restart must also meet the trust requirements of the map's stored targets.
  */
-static int may_found(struct path *path, struct fault *fault)
+static int check_new_map(struct path *path, struct fault *fault)
 {
 	const struct map_record *record = map_record_for(path->nexus->manager, path);
 
-	if (dsm_group_found(&path->dsm.unit, fault) < 0)
+	if (dsm_group_check_new_map(&path->dsm.unit, fault) < 0)
 		return fault->code;
-	if (!record || map_record_admits(record, NULL, config_of(path), path, fault) < 0)
+	if (!record || map_record_check_auth(record, NULL, config_of(path), path, fault) < 0)
 		return fault->code;
-	if (!map_record_doubts(record, config_of(path), path))
+	if (!map_record_must_verify(record, config_of(path), path))
 		return 0;
-	unit_index_put(&path->nexus->manager->waiting_by_unit, &path->waiting,
+	lun_index_put(&path->nexus->manager->waiting_by_lun, &path->waiting,
 		       &path->dsm.unit.identity, path);
 	return fault_set(fault, -EXDEV,
 			 "%.100s is new to map %s, and none of its paths is there to compare it with",
 			 path->nexus->target, record->stored.name);
 }
 
-static void found_map(struct path *path, const struct map *lookalike)
+static void create_map(struct path *path, const struct map *lookalike)
 {
 	struct fault fault = { 0 };
 	struct map *map = NULL;
 
-	if (may_found(path, &fault) == 0)
+	if (check_new_map(path, &fault) == 0)
 		map = map_new(path, &fault);
 	if (!map) {
 		map_refuse_path(path, fault.text, refusal_hint(fault.code));
@@ -301,11 +301,11 @@ static void found_map(struct path *path, const struct map *lookalike)
 	}
 	join(map, path);
 	if (lookalike)
-		tell_lookalike(map, lookalike, path);
+		report_duplicate_wwid(map, lookalike, path);
 	map_place_waiting(map);
 }
 
-static enum config_verdict claim(const struct path *path)
+static enum config_claim_result claim(const struct path *path)
 {
 	const struct dsm_product *product = &path->dsm.unit.product;
 
@@ -314,14 +314,14 @@ static enum config_verdict claim(const struct path *path)
 }
 
 /* A map that may be in use keeps all its paths until it can be removed. */
-static bool is_excluded(const struct path *path, const struct finding *found)
+static bool is_excluded(const struct path *path, const struct map_match *found)
 {
 	const struct map_record *record = found->map ? found->map->record : NULL;
 
 	if (record)
 		return map_record_excluded(record) && !found->map->published &&
-		       !map_was_there(found->map->manager, record->stored.wwid);
-	return map_excludes(path);
+		       !map_is_preexisting(found->map->manager, record->stored.wwid);
+	return map_config_excludes(path);
 }
 
 /* This includes a map that multipathd has left, whose other paths may be down at the moment. */
@@ -330,8 +330,8 @@ static bool had_map(struct path *path)
 	struct manager *manager = path->nexus->manager;
 	const char *wwid = path->dsm.unit.identity.wwid;
 
-	return map_record_for(manager, path) || known_name(manager, wwid) ||
-	       (path->dsm.unit.identity.worldwide && map_was_there(manager, wwid));
+	return map_record_for(manager, path) || boot_maps_find_name(manager, wwid) ||
+	       (path->dsm.unit.identity.worldwide && map_is_preexisting(manager, wwid));
 }
 
 /*
@@ -344,17 +344,17 @@ static void release(struct path *path, const char *why)
 
 	map_refuse_path(path, why, NULL);
 	path->released = true;
-	if (manager->setup.plane_ops->unit_release)
-		manager->setup.plane_ops->unit_release(manager->plane, path->nexus->id, path->lun);
+	if (manager->setup.plane_ops->lun_release)
+		manager->setup.plane_ops->lun_release(manager->plane, path->nexus->id, path->lun);
 }
 
-static bool accepts_lun(struct path *path, const struct finding *found)
+static bool accepts_lun(struct path *path, const struct map_match *found)
 {
 	const enum lun_choice choice =
 		map_choose_lun(found->map, found->map ? found->map->config : config_of(path), path);
 
 	if (choice == LUN_VERIFY)
-		mark_begin(found->map, path);
+		map_verify_lun_begin(found->map, path);
 	return choice == LUN_USE;
 }
 
@@ -362,29 +362,29 @@ void map_place_path(struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
 	const char *not_claimed = "not claimed: see [claim] and [map WWID] in pathd.conf";
-	enum config_verdict verdict = claim(path);
+	enum config_claim_result claim_result = claim(path);
 	enum dsm_join another;
-	struct finding found;
+	struct map_match found;
 
 	if (path->map || !path->dsm.has_unit)
 		return;
 	stop_waiting(path);
 	path->left_alone = false;
 	path->released = false;
-	if (unit_is_leaving(path)) {
+	if (lun_detach_blocks_map(path)) {
 		path->unplaced = true;
 		return;
 	}
 	find_map(path, &found);
 	if (is_excluded(path, &found))
-		verdict = CONFIG_LEAVES;
-	if (verdict == CONFIG_LEAVES && !found.map)
-		known_forget(manager, path->dsm.unit.identity.wwid);
-	if (known_defers(path)) {
-		leave(path, "left alone until pathd.service takes over");
-	} else if (verdict == CONFIG_LEAVES && path->nexus->kind != NEXUS_ISCSI) {
-		leave(path, not_claimed);
-	} else if (verdict == CONFIG_LEAVES) {
+		claim_result = CONFIG_CLAIM_NO;
+	if (claim_result == CONFIG_CLAIM_NO && !found.map)
+		boot_maps_remove(manager, path->dsm.unit.identity.wwid);
+	if (boot_maps_should_defer(path)) {
+		leave_unused(path, "left alone until pathd.service takes over");
+	} else if (claim_result == CONFIG_CLAIM_NO && path->nexus->kind != NEXUS_ISCSI) {
+		leave_unused(path, not_claimed);
+	} else if (claim_result == CONFIG_CLAIM_NO) {
 		release(path, not_claimed);
 	} else if ((found.fault.code == 0 || found.fault.code == -EFBIG) &&
 		   !accepts_lun(path, &found)) {
@@ -394,19 +394,19 @@ void map_place_path(struct path *path)
 
 		map_refuse_path(path, found.fault.text, refusal_hint(found.fault.code));
 		if (found.fault.code == -EFBIG && first)
-			map_ask_again(found.map);
+			map_reprobe_paths(found.map);
 	} else if (found.map && found.map->path_count == POLICY_PATHS_MAX) {
 		map_refuse_path(path, "its map has the most paths a map can have",
 				"log out from the target where other sessions reach the same unit");
-	} else if (found.map && map_record_doubts(found.map->record, found.map->config, path)) {
-		mark_begin(found.map, path);
+	} else if (found.map && map_record_must_verify(found.map->record, found.map->config, path)) {
+		map_verify_lun_begin(found.map, path);
 	} else if (found.map) {
 		join(found.map, path);
-	} else if (verdict == CONFIG_TAKES_PAIRS && !had_map(path) &&
-		   (another = find_another(path)) != DSM_JOIN_MEMBER) {
-		wait_for_another(path, another, found.lookalike);
+	} else if (claim_result == CONFIG_CLAIM_IF_MULTIPATH && !had_map(path) &&
+		   (another = find_second_path(path)) != DSM_JOIN_MEMBER) {
+		wait_for_second_path(path, another, found.lookalike);
 	} else {
-		found_map(path, found.lookalike);
+		create_map(path, found.lookalike);
 	}
 }
 
@@ -426,15 +426,15 @@ void map_evict_path(struct path *path)
 	list_append(&path->nexus->skipped, &path->skipped);
 }
 
-void map_doubt_path(struct path *path)
+void map_recheck_path_auth(struct path *path)
 {
 	const struct map *map = path->map;
 
-	if (map && map_record_admits(map->record, map, map->config, path, NULL) < 0)
+	if (map && map_record_check_auth(map->record, map, map->config, path, NULL) < 0)
 		leave_map(path);
 }
 
-void map_disband(struct map *map)
+void map_release_paths(struct map *map)
 {
 	struct path *path;
 	struct path *after;

@@ -13,10 +13,10 @@
 #include "port-switch.h"
 
 #define ROUND_ROBIN_NUMBER 2
-#define PROOF_MS 2000 /* our limit: how long I/O is queued while paths are revalidated */
+#define REVALIDATE_HOLD_MS 2000 /* our limit: how long I/O is queued while paths are revalidated */
 #define SWITCH_MS 30000U /* our limit: how long I/O is queued for a port group switch */
 #define SWITCH_WORK_MS 20000U /* the part of that for the switch itself, without alua-delay */
-#define TAKEN_AWAY_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
+#define UNMAPPED_HOLD_MS 60000U /* our limit: a controller may list no LUNs during a takeover */
 
 bool map_asymmetric(const struct map *map)
 {
@@ -31,7 +31,7 @@ bool map_asymmetric(const struct map *map)
 /*
  * On a LUN with ALUA, round robin silently becomes round robin with subset, as in Microsoft MPIO.
  */
-static const struct policy_ops *fitting(const struct policy_ops *policy, bool asymmetric)
+static const struct policy_ops *adapt_to_alua(const struct policy_ops *policy, bool asymmetric)
 {
 	if (asymmetric && policy->number == ROUND_ROBIN_NUMBER)
 		return policy_find("round-robin-subset");
@@ -42,15 +42,15 @@ static const struct policy_ops *fitting(const struct policy_ops *policy, bool as
  * Without a key on every path, only one path may be used at a time: a node that takes over the LUN
  * must be able to deny this node access.
  */
-static void hold_to_failover(struct map *map)
+static void restrict_to_failover(struct map *map)
 {
 	static const char hint[] = "reservation = no in [map] of pathd.conf ends this";
-	const char *missing = reservation_missing(map);
+	const char *missing = reservation_why_unavailable(map);
 	const char *name = map->record->stored.name;
 	char why[200];
 
 	if (!missing) {
-		refusal_end(&map->unprotected);
+		refusal_clear(&map->unprotected);
 		return;
 	}
 	map->policy = policy_find("failover");
@@ -58,8 +58,8 @@ static void hold_to_failover(struct map *map)
 		return;
 	snprintf(why, sizeof(why), "policy held to failover: it ought to be protected, but %s",
 		 missing);
-	refusal_keep(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
-	events_tell(map->manager->events, EVENT_MAP_UNPROTECTED,
+	refusal_set(map->manager, &map->unprotected, EVENT_MAP_UNPROTECTED, "map", name, why, hint);
+	events_report(map->manager->events, EVENT_MAP_UNPROTECTED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", name, NULL, NULL },
 		    "%s; %s", why, hint);
 }
@@ -75,18 +75,18 @@ void map_choose_policy(struct map *map)
 	set = settings.specified & STORE_MAP_POLICY ? policy_find(settings.policy) : NULL;
 	if (set) {
 		map->policy_source = MANAGER_POLICY_MAP;
-		map->policy = fitting(set, asymmetric);
+		map->policy = adapt_to_alua(set, asymmetric);
 	} else if (map->config->policy) {
 		map->policy_source = map->config != general &&
 						     map->config->policy != general->policy
 					     ? MANAGER_POLICY_HARDWARE
 					     : MANAGER_POLICY_DEFAULT;
-		map->policy = fitting(map->config->policy, asymmetric);
+		map->policy = adapt_to_alua(map->config->policy, asymmetric);
 	} else {
 		map->policy_source = MANAGER_POLICY_BUILT_IN;
 		map->policy = policy_default();
 	}
-	hold_to_failover(map);
+	restrict_to_failover(map);
 }
 
 enum policy_failback map_failback(const struct map *map)
@@ -145,7 +145,7 @@ void map_plan(struct map *map)
 	mark_in_use(map);
 }
 
-void map_fill_unit(const struct map *map, struct plane_unit *unit)
+void map_fill_lun(const struct map *map, struct plane_lun *unit)
 {
 	const struct dsm_geometry *geometry = &map->unit.geometry;
 	const struct dsm_limits *limits = &map->unit.limits;
@@ -215,10 +215,10 @@ static void fill_paths(const struct map *map, struct map_table *table)
  * Returns whether the map has no usable path only because WWIDs or keys are being reread, as
  * happens after a LUN is added to the target.
  */
-static bool awaits_proof(const struct map *map)
+static bool awaits_revalidation(const struct map *map)
 {
 	const struct path *path;
-	bool found = reservation_checks(map);
+	bool found = reservation_is_checking(map);
 
 	list_for_each(path, &map->paths, in_map) {
 		if (path_carries_io(path))
@@ -237,14 +237,14 @@ static bool awaits_proof(const struct map *map)
  * Returns whether an administrator has logged out all paths. Queued I/O must then fail: no path
  * will return, and a process that waits for one could never close the map.
  */
-static bool is_let_go(const struct map *map)
+static bool is_logged_out(const struct map *map)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
 		if (path->nexus->wanted)
 			return false;
-	return map->path_count > 0 || map->let_go;
+	return map->path_count > 0 || map->last_path_logged_out;
 }
 
 /*
@@ -261,32 +261,32 @@ static void fill_no_path(const struct map *map, struct map_table *table)
 	const struct map_no_path no_path =
 		no_path_of(map->manager, map->config, map->record);
 
-	if (is_let_go(map)) {
+	if (is_logged_out(map)) {
 		table->no_path = PLANE_NO_PATH_FAIL;
 		return;
 	}
 	table->no_path = no_path.action;
-	table->no_path_timeout_ms = no_path.timeout_ms + map->spared_ms;
+	table->no_path_timeout_ms = no_path.timeout_ms + map->no_path_extra_ms;
 	/*
 	 * The target has unmapped the LUN on a working session. This is not an outage, so fail
 	 * sooner.
 	 */
-	if (map->path_count == 0 && map->taken_away && table->no_path == PLANE_NO_PATH_TIMEOUT)
-		table->no_path_timeout_ms = MIN_OF(table->no_path_timeout_ms, TAKEN_AWAY_MS);
+	if (map->path_count == 0 && map->unmapped_by_target && table->no_path == PLANE_NO_PATH_TIMEOUT)
+		table->no_path_timeout_ms = MIN_OF(table->no_path_timeout_ms, UNMAPPED_HOLD_MS);
 	/*
 	 * Queue I/O if a switch can provide a path. The data plane needs this before its last path
 	 * fails.
 	 */
-	if (port_switch_is_hopeful(map) &&
+	if (port_switch_may_provide_path(map) &&
 	    (table->no_path == PLANE_NO_PATH_FAIL ||
 	     (table->no_path == PLANE_NO_PATH_TIMEOUT && !map->reservation &&
 	      table->no_path_timeout_ms < switch_hold_ms(map)))) {
 		table->no_path = PLANE_NO_PATH_TIMEOUT;
 		table->no_path_timeout_ms = map->reservation ? PLANE_HOLD_PROTECTED_MS : switch_hold_ms(map);
 	}
-	if (table->no_path == PLANE_NO_PATH_FAIL && awaits_proof(map)) {
+	if (table->no_path == PLANE_NO_PATH_FAIL && awaits_revalidation(map)) {
 		table->no_path = PLANE_NO_PATH_TIMEOUT;
-		table->no_path_timeout_ms = PROOF_MS;
+		table->no_path_timeout_ms = REVALIDATE_HOLD_MS;
 	}
 }
 
@@ -295,14 +295,14 @@ static size_t table_bytes(size_t paths)
 	return sizeof(struct map_table) + paths * sizeof(struct plane_path);
 }
 
-static struct map_table *make_table(const struct map *map)
+static struct map_table *build_table(const struct map *map)
 {
 	/* Zeroed, so that tables can be compared with memcmp(). */
 	struct map_table *table = calloc(1, table_bytes(map->path_count));
 
 	if (!table)
 		return NULL;
-	map_fill_unit(map, &table->unit);
+	map_fill_lun(map, &table->unit);
 	table->policy = map->policy;
 	fill_no_path(map, table);
 	table->rr_min_io = map->config->rr_min_io;
@@ -320,7 +320,7 @@ static bool same_table(const struct map_table *a, const struct map_table *b)
 	       memcmp(a, b, table_bytes(b->path_count)) == 0;
 }
 
-static int tell_plane(struct map *map, const struct map_table *table, struct fault *fault)
+static int publish_table(struct map *map, const struct map_table *table, struct fault *fault)
 {
 	const struct store_map *stored = &map->record->stored;
 	const struct plane_map_config config = {
@@ -351,7 +351,7 @@ bool map_publish(struct map *map)
 	cleanup(freep) struct map_table *table = NULL;
 	struct fault fault = { 0 };
 
-	table = make_table(map);
+	table = build_table(map);
 	if (!table || (same_table(map->published, table) && !map->renamed))
 		return false;
 	/*
@@ -360,7 +360,7 @@ bool map_publish(struct map *map)
 	 */
 	if (!map->published && map_usable(map, NULL) == 0 && !table->blocked)
 		return false;
-	if (tell_plane(map, table, &fault) < 0) {
+	if (publish_table(map, table, &fault) < 0) {
 		map_note(map, fault.text);
 		events_emit(map->manager->events,
 			    &(struct event_subject){ MANAGER_EVENT_ERROR, "map",

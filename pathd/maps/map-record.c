@@ -22,7 +22,7 @@ struct map_record *map_record_find(struct manager *manager, const char *wwid)
 	return NULL;
 }
 
-static bool is_name(const struct manager *manager, const char *name, const struct map_record *but)
+static bool is_name(const struct manager *manager, const char *name, const struct map_record *except)
 {
 	const struct hash_node *node = hash_first(&manager->records_by_name, hash_text(name));
 
@@ -30,13 +30,13 @@ static bool is_name(const struct manager *manager, const char *name, const struc
 		const struct map_record *record =
 			container_of(node, const struct map_record, by_name);
 
-		if (record != but && strcmp(record->stored.name, name) == 0)
+		if (record != except && strcmp(record->stored.name, name) == 0)
 			return true;
 	}
 	return false;
 }
 
-static bool is_alias(const struct manager *manager, const char *name, const struct map_record *but)
+static bool is_alias(const struct manager *manager, const char *name, const struct map_record *except)
 {
 	const struct hash_node *node = hash_first(&manager->records_by_alias, hash_text(name));
 
@@ -44,21 +44,21 @@ static bool is_alias(const struct manager *manager, const char *name, const stru
 		const struct map_record *record =
 			container_of(node, const struct map_record, by_alias);
 
-		if (record != but && strcmp(record->stored.alias, name) == 0)
+		if (record != except && strcmp(record->stored.alias, name) == 0)
 			return true;
 	}
 	return false;
 }
 
-bool map_name_taken(struct manager *manager, const char *name, const struct map_record *but)
+bool map_name_taken(struct manager *manager, const char *name, const struct map_record *except)
 {
 	const struct map_record *named = map_record_find(manager, name);
 
-	return (named && named != but) || is_name(manager, name, but) ||
-	       is_alias(manager, name, but);
+	return (named && named != except) || is_name(manager, name, except) ||
+	       is_alias(manager, name, except);
 }
 
-static void list_names(struct manager *manager, struct map_record *record)
+static void index_names(struct manager *manager, struct map_record *record)
 {
 	const struct store_map *stored = &record->stored;
 
@@ -67,15 +67,15 @@ static void list_names(struct manager *manager, struct map_record *record)
 		hash_put(&manager->records_by_alias, &record->by_alias, hash_text(stored->alias));
 }
 
-void map_record_list(struct manager *manager, struct map_record *record)
+void map_record_register(struct manager *manager, struct map_record *record)
 {
 	list_append(&manager->map_records, &record->node);
 	hash_put(&manager->records_by_wwid, &record->by_wwid, hash_text(record->stored.wwid));
-	map_record_list_shown(manager, record);
-	list_names(manager, record);
+	map_record_index_reported(manager, record);
+	index_names(manager, record);
 }
 
-static void unlist_names(struct manager *manager, struct map_record *record)
+static void unindex_names(struct manager *manager, struct map_record *record)
 {
 	hash_remove(&manager->records_by_name, &record->by_name);
 	if (record->stored.alias[0])
@@ -86,9 +86,9 @@ static void unlist_names(struct manager *manager, struct map_record *record)
 void map_record_change(struct manager *manager, struct map_record *record,
 		       const struct store_map *stored)
 {
-	unlist_names(manager, record);
+	unindex_names(manager, record);
 	record->stored = *stored;
-	list_names(manager, record);
+	index_names(manager, record);
 }
 
 /*
@@ -103,22 +103,22 @@ static bool is_wwid(const char *wwid, const char *text)
 	       ((*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdef")]);
 }
 
-bool map_record_is_called(const struct map_record *record, const char *name)
+bool map_record_matches_name(const struct map_record *record, const char *name)
 {
-	static const char folder[] = "/dev/mapper/";
+	static const char directory[] = "/dev/mapper/";
 
-	if (strncmp(name, folder, strlen(folder)) == 0)
-		return strcmp(record->stored.name, name + strlen(folder)) == 0;
+	if (strncmp(name, directory, strlen(directory)) == 0)
+		return strcmp(record->stored.name, name + strlen(directory)) == 0;
 	return strcmp(record->stored.name, name) == 0 || is_wwid(record->stored.wwid, name) ||
 	       (*name && strcmp(record->stored.alias, name) == 0);
 }
 
-struct map_record *map_record_called(struct manager *manager, const char *name)
+struct map_record *map_record_find_by_name(struct manager *manager, const char *name)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
-		if (map_record_is_called(record, name))
+		if (map_record_matches_name(record, name))
 			return record;
 	return NULL;
 }
@@ -161,8 +161,8 @@ static bool keep_name(struct manager *manager, struct map_record *record)
 static void choose_name(struct manager *manager, struct map_record *record,
 			const struct config_map *config)
 {
-	const char *known = known_name(manager, record->stored.wwid);
-	const struct wishes *wishes = manager->setup.config->wishes;
+	const char *known = boot_maps_find_name(manager, record->stored.wwid);
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const char *prefix = config->name_prefix[0] ? config->name_prefix : "map";
 	struct map_numbers *numbers = &manager->map_numbers;
 	char *name = record->stored.name;
@@ -182,7 +182,7 @@ static void choose_name(struct manager *manager, struct map_record *record,
 	snprintf(numbers->prefix, sizeof(numbers->prefix), "%s", prefix);
 	do
 		snprintf(name, PLANE_NAME_MAX, "%s%u", prefix, numbers->next++);
-	while (map_name_taken(manager, name, record) || (wishes && wishes_give_name(wishes, name)));
+	while (map_name_taken(manager, name, record) || (config_objects && config_objects_has_map_name(config_objects, name)));
 }
 
 static struct store_map_target *add_target(struct map_record *record,
@@ -203,7 +203,7 @@ struct store_map_target *map_record_add_target(struct map_record *record, const 
 	struct store_map_target target = { .auth = nexus->auth.now };
 
 	memcpy(target.wwid, record->stored.wwid, sizeof(target.wwid));
-	snprintf(target.target_name, sizeof(target.target_name), "%s", nexus_storage(nexus));
+	snprintf(target.target_name, sizeof(target.target_name), "%s", nexus_array_name(nexus));
 	return add_target(record, &target);
 }
 
@@ -223,10 +223,10 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 		fault_set(fault, -ENOMEM, "no memory for a map");
 		return NULL;
 	}
-	map_record_read_wish(manager, record);
-	if (!keep_name(manager, record) && !map_record_take_name(path, record))
+	map_record_link_config(manager, record);
+	if (!keep_name(manager, record) && !map_record_use_config_name(path, record))
 		choose_name(manager, record, config);
-	map_record_list(manager, record);
+	map_record_register(manager, record);
 	return take(record);
 }
 
@@ -266,7 +266,7 @@ int map_records_load(struct manager *manager, const struct store_image *image,
 		if (!record)
 			return fault_set(fault, -ENOMEM, "no memory for the stored maps");
 		record->stored = image->maps[i];
-		map_record_list(manager, record);
+		map_record_register(manager, record);
 	}
 	for (size_t i = 0; i < image->path_count; i++) {
 		struct map_record *record = map_record_find(manager, image->paths[i].wwid);
@@ -317,11 +317,11 @@ void map_record_free(struct map_record *record)
 	free(record);
 }
 
-void map_record_unlist(struct manager *manager, struct map_record *record)
+void map_record_unregister(struct manager *manager, struct map_record *record)
 {
 	list_remove(&record->node);
-	unlist_names(manager, record);
-	map_record_unlist_shown(manager, record);
+	unindex_names(manager, record);
+	map_record_unindex_reported(manager, record);
 	hash_remove(&manager->records_by_wwid, &record->by_wwid);
 }
 

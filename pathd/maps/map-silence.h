@@ -10,7 +10,7 @@
  * disk is slow. The resent commands then cause another timeout, on whichever path they use. A real
  * outage, in contrast, does not follow the commands to another path.
  */
-struct map_silence {
+struct map_timeout {
 	uint32_t session_id;    /* the session that timed out last */
 	uint64_t lost_ms;       /* when it timed out */
 	uint64_t again_ms; /* when its writes were resent; 0: not yet, or without a write drain */
@@ -28,7 +28,7 @@ struct map_silence {
  *
  * Returns whether the timeout was increased.
  */
-bool map_silence_on_loss(struct map_silence *silence, uint32_t session_id, bool alone,
+bool map_timeout_on_loss(struct map_timeout *silence, uint32_t session_id, bool alone,
 			 uint32_t timeout_ms, uint64_t now_ms);
 
 /**
@@ -36,12 +36,12 @@ bool map_silence_on_loss(struct map_silence *silence, uint32_t session_id, bool 
  *
  * This shows that the target was slow rather than unreachable, as the write drain does for writes.
  */
-void map_silence_on_probe(struct map_silence *silence, uint64_t now_ms);
+void map_timeout_on_probe(struct map_timeout *silence, uint64_t now_ms);
 
 /**
  * Halves an increased timeout after a quiet period, and returns whether it did. Call periodically.
  */
-bool map_silence_calm_down(struct map_silence *silence, uint64_t now_ms);
+bool map_timeout_decay(struct map_timeout *silence, uint64_t now_ms);
 
 /** Returns the current timeout: at least @timeout_ms, and at most @most_ms if that is greater. */
-uint32_t map_silence_ms(const struct map_silence *silence, uint32_t timeout_ms, uint32_t most_ms);
+uint32_t map_timeout_current_ms(const struct map_timeout *silence, uint32_t timeout_ms, uint32_t most_ms);

@@ -12,7 +12,7 @@
 #include "base/cleanup.h"
 #include "maps.h"
 
-const char *nexus_storage(const struct nexus *nexus)
+const char *nexus_array_name(const struct nexus *nexus)
 {
 	return nexus->kind == NEXUS_SCSI && strchr(nexus->target, ':') ? nexus->transport
 								       : nexus->target;
@@ -24,119 +24,119 @@ static bool is_record_of(const struct manager *manager, const struct map_record 
 {
 	const char *first = record->target_count > 0 ? record->targets[0].target_name : NULL;
 
-	return !first || strcmp(first, nexus_storage(nexus)) == 0 ||
-	       config_same_storage(manager->setup.config, first, nexus_storage(nexus));
+	return !first || strcmp(first, nexus_array_name(nexus)) == 0 ||
+	       config_same_array(manager->setup.config, first, nexus_array_name(nexus));
 }
 
-bool nexus_same_storage(const struct nexus *nexus, const struct nexus *other)
+bool nexus_same_array(const struct nexus *nexus, const struct nexus *other)
 {
 	return strcmp(nexus->target, other->target) == 0 ||
-	       config_same_storage(nexus->manager->setup.config, nexus_storage(nexus),
-				   nexus_storage(other));
+	       config_same_array(nexus->manager->setup.config, nexus_array_name(nexus),
+				   nexus_array_name(other));
 }
 
-bool map_is_of_storage(const struct map *map, const struct nexus *nexus)
+bool map_is_on_array(const struct map *map, const struct nexus *nexus)
 {
 	if (list_empty(&map->paths))
 		return is_record_of(map->manager, map->record, nexus);
-	return nexus_same_storage(list_first(&map->paths, struct path, in_map)->nexus, nexus);
+	return nexus_same_array(list_first(&map->paths, struct path, in_map)->nexus, nexus);
 }
 
 /* ---- WWID suffixes ---- */
 
-#define NUMBERS_MAX 256 /* our limit: arrays with the same WWID that can be distinguished */
+#define SUFFIXES_MAX 256 /* our limit: arrays with the same WWID that can be distinguished */
 
-#define NUMBER_LENGTH 9 /* '-' and 8 hexadecimal digits */
+#define SUFFIX_LENGTH 9 /* '-' and 8 hexadecimal digits */
 
-static bool is_number(const char *text)
+static bool is_suffix(const char *text)
 {
-	return strlen(text) == NUMBER_LENGTH && text[0] == '-' &&
-	       strspn(text + 1, "0123456789abcdef") == NUMBER_LENGTH - 1;
+	return strlen(text) == SUFFIX_LENGTH && text[0] == '-' &&
+	       strspn(text + 1, "0123456789abcdef") == SUFFIX_LENGTH - 1;
 }
 
 /*
  * Checks the suffix against the array's name, because a reported WWID can itself end in '-' and
  * digits.
  */
-static bool is_number_of(const char *text, const char *storage)
+static bool is_suffix_of(const char *text, const char *array_name)
 {
-	return is_number(text) &&
-	       (uint32_t)strtoul(text + 1, NULL, 16) - (uint32_t)hash_text(storage) < NUMBERS_MAX;
+	return is_suffix(text) &&
+	       (uint32_t)strtoul(text + 1, NULL, 16) - (uint32_t)hash_text(array_name) < SUFFIXES_MAX;
 }
 
 /* Returns the length of the WWID without its suffix, or 0 if it has no suffix. */
-static size_t shown_length(const struct map_record *record)
+static size_t unsuffixed_length(const struct map_record *record)
 {
 	const char *wwid = record->stored.wwid;
 	const size_t length = strlen(wwid);
 
-	return length > NUMBER_LENGTH && is_number(wwid + length - NUMBER_LENGTH)
-		       ? length - NUMBER_LENGTH
+	return length > SUFFIX_LENGTH && is_suffix(wwid + length - SUFFIX_LENGTH)
+		       ? length - SUFFIX_LENGTH
 		       : 0;
 }
 
-void map_record_shown(const struct map_record *record, char wwid[STORE_WWID_SIZE])
+void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE])
 {
-	const size_t length = shown_length(record);
+	const size_t length = unsuffixed_length(record);
 
 	memcpy(wwid, record->stored.wwid, STORE_WWID_SIZE);
 	if (length > 0)
 		wwid[length] = '\0';
 }
 
-void map_record_list_shown(struct manager *manager, struct map_record *record)
+void map_record_index_reported(struct manager *manager, struct map_record *record)
 {
-	const size_t length = shown_length(record);
+	const size_t length = unsuffixed_length(record);
 
 	if (length > 0)
-		hash_put(&manager->records_by_shown, &record->by_shown,
+		hash_put(&manager->records_by_shown, &record->by_reported_wwid,
 			 hash_bytes(record->stored.wwid, length));
 }
 
-void map_record_unlist_shown(struct manager *manager, struct map_record *record)
+void map_record_unindex_reported(struct manager *manager, struct map_record *record)
 {
-	if (shown_length(record) > 0)
-		hash_remove(&manager->records_by_shown, &record->by_shown);
+	if (unsuffixed_length(record) > 0)
+		hash_remove(&manager->records_by_shown, &record->by_reported_wwid);
 }
 
-static bool is_numbered(const struct map_record *record, const char *wwid)
+static bool is_suffixed_form(const struct map_record *record, const char *wwid)
 {
 	const size_t length = strlen(wwid);
 
 	if (strncmp(record->stored.wwid, wwid, length) != 0)
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
-		if (is_number_of(record->stored.wwid + length, record->targets[i].target_name))
+		if (is_suffix_of(record->stored.wwid + length, record->targets[i].target_name))
 			return true;
 	return false;
 }
 
-static bool has_double(const struct manager *manager, const char *wwid)
+static bool has_suffixed_duplicate(const struct manager *manager, const char *wwid)
 {
 	struct hash_node *node = hash_first(&manager->records_by_shown, hash_text(wwid));
 
 	for (; node; node = hash_next(node)) {
-		const struct map_record *record = container_of(node, struct map_record, by_shown);
+		const struct map_record *record = container_of(node, struct map_record, by_reported_wwid);
 
-		if (strncmp(record->stored.wwid, wwid, shown_length(record)) == 0 &&
-		    wwid[shown_length(record)] == '\0')
+		if (strncmp(record->stored.wwid, wwid, unsuffixed_length(record)) == 0 &&
+		    wwid[unsuffixed_length(record)] == '\0')
 			return true;
 	}
 	return false;
 }
 
-bool map_record_is_meant(const struct manager *manager, const struct map_record *record,
+bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
 			 const char *identity)
 {
 	const char *wwid = record->stored.wwid;
-	const size_t length = shown_length(record) > 0 ? shown_length(record) : strlen(wwid);
+	const size_t length = unsuffixed_length(record) > 0 ? unsuffixed_length(record) : strlen(wwid);
 
 	if (strncmp(identity, wwid, length) != 0)
 		return false;
 	if (identity[length] == '\0')
-		return wwid[length] == '\0' && !has_double(manager, wwid);
+		return wwid[length] == '\0' && !has_suffixed_duplicate(manager, wwid);
 	for (size_t i = 0; i < record->target_count; i++)
-		if (is_number_of(identity + length, record->targets[i].target_name))
+		if (is_suffix_of(identity + length, record->targets[i].target_name))
 			return true;
 	return false;
 }
@@ -158,8 +158,8 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 		return record;
 	/* The LUN that had the WWID without a suffix may never have returned. */
 	for (; node; node = hash_next(node)) {
-		record = container_of(node, struct map_record, by_shown);
-		if (is_numbered(record, wwid) && may_use(manager, record, path))
+		record = container_of(node, struct map_record, by_reported_wwid);
+		if (is_suffixed_form(record, wwid) && may_use(manager, record, path))
 			return record;
 	}
 	return NULL;
@@ -170,20 +170,20 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
  * WWID, the right one contains this LUN's disk, on any session to the target. The other holds
  * different data.
  */
-static bool find_kept(const struct manager *manager, const struct path *path, const char *shown,
+static bool find_preexisting_wwid(const struct manager *manager, const struct path *path, const char *reported,
 		      char wwid[STORE_WWID_SIZE])
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
-	const size_t length = strlen(shown);
+	const size_t length = strlen(reported);
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &manager->nexuses, node) {
 		if (strcmp(nexus->target, path->nexus->target) != 0)
 			continue;
-		ops->unit_map(manager->plane, nexus->id, path->lun, wwid);
-		if (strncmp(wwid, shown, length) == 0 &&
+		ops->lun_map_wwid(manager->plane, nexus->id, path->lun, wwid);
+		if (strncmp(wwid, reported, length) == 0 &&
 		    (wwid[length] == '\0' ||
-		     is_number_of(wwid + length, nexus_storage(path->nexus))))
+		     is_suffix_of(wwid + length, nexus_array_name(path->nexus))))
 			return true;
 	}
 	return false;
@@ -202,16 +202,16 @@ static bool is_taken(struct manager *manager, const struct path *path, const cha
 int map_identity_new(struct manager *manager, const struct path *path, char wwid[STORE_WWID_SIZE],
 		     struct fault *fault)
 {
-	const char *shown = path->dsm.unit.identity.wwid;
-	uint32_t number = (uint32_t)hash_text(nexus_storage(path->nexus));
+	const char *reported = path->dsm.unit.identity.wwid;
+	uint32_t number = (uint32_t)hash_text(nexus_array_name(path->nexus));
 	int length;
 
-	if (!path->dsm.unit.identity.worldwide && manager->setup.plane_ops->unit_map &&
-	    find_kept(manager, path, shown, wwid) && !map_record_find(manager, wwid))
+	if (!path->dsm.unit.identity.worldwide && manager->setup.plane_ops->lun_map_wwid &&
+	    find_preexisting_wwid(manager, path, reported, wwid) && !map_record_find(manager, wwid))
 		return 0;
-	length = snprintf(wwid, STORE_WWID_SIZE, "%s", shown);
+	length = snprintf(wwid, STORE_WWID_SIZE, "%s", reported);
 	while (length < STORE_WWID_SIZE && is_taken(manager, path, wwid))
-		length = snprintf(wwid, STORE_WWID_SIZE, "%s-%08x", shown, number++);
+		length = snprintf(wwid, STORE_WWID_SIZE, "%s-%08x", reported, number++);
 	if (length < STORE_WWID_SIZE)
 		return 0;
 	return fault_set(fault, -ENAMETOOLONG, "its identity is longer than pathd can keep");
@@ -222,7 +222,7 @@ static const char *first_target(const struct map *map)
 	return map->record->target_count > 0 ? map->record->targets[0].target_name : "";
 }
 
-int map_compare_units(const struct map *map, const struct map *other)
+int map_compare_luns(const struct map *map, const struct map *other)
 {
 	const int order = strcmp(map->unit.identity.wwid, other->unit.identity.wwid);
 

@@ -23,7 +23,7 @@ static struct store_map_target *find_target(const struct map_record *record, con
 	return NULL;
 }
 
-bool map_record_knows(const struct map_record *record, const char *target_name)
+bool map_record_has_target(const struct map_record *record, const char *target_name)
 {
 	return find_target(record, target_name) != NULL;
 }
@@ -77,7 +77,7 @@ static bool has_stronger(const struct map *map, const struct nexus *nexus)
 	return false;
 }
 
-int map_record_admits(const struct map_record *record, const struct map *map,
+int map_record_check_auth(const struct map_record *record, const struct map *map,
 		      const struct config_map *config, const struct path *path, struct fault *fault)
 {
 	const struct store_map_target *known = find_target(record, path->nexus->target);
@@ -105,16 +105,16 @@ int map_record_admits(const struct map_record *record, const struct map *map,
 }
 
 /* Ports of other transports are not verified, because an attacker cannot simply create one. */
-bool map_record_doubts(const struct map_record *record, const struct config_map *config,
+bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
 		       const struct path *path)
 {
 	const struct nexus *nexus = path->nexus;
 
-	if (config->join != CONFIG_JOIN_PROVEN || nexus->kind != NEXUS_ISCSI ||
+	if (config->join != CONFIG_JOIN_VERIFIED || nexus->kind != NEXUS_ISCSI ||
 	    record->target_count == 0 || find_target(record, nexus->target))
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
-		if (config_same_storage(nexus->manager->setup.config, record->targets[i].target_name,
+		if (config_same_array(nexus->manager->setup.config, record->targets[i].target_name,
 					nexus->target))
 			return false; /* the administrator has declared them one array */
 	return true;
@@ -124,7 +124,7 @@ bool map_record_doubts(const struct map_record *record, const struct config_map 
  * Many arrays have a target name for each controller. Log this once for each target, not for each
  * LUN.
  */
-static void tell_another(const struct map *map, struct nexus *nexus)
+static void log_additional_target(const struct map *map, struct nexus *nexus)
 {
 	const struct nexus *other;
 
@@ -132,7 +132,7 @@ static void tell_another(const struct map *map, struct nexus *nexus)
 		if (other->told && other->target == nexus->target)
 			return;
 	nexus->told = true;
-	events_tell(map->manager->events, EVENT_TARGET_SHARES_LUNS,
+	events_report(map->manager->events, EVENT_TARGET_SHARES_LUNS,
 		    &(struct event_subject){ MANAGER_EVENT_INFO, "target", nexus->target, NULL,
 					     NULL },
 		    "shows units that other targets show, too; the first is map %s",
@@ -158,7 +158,7 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 {
 	struct store_change put = { .kind = STORE_PUT_MAP_TARGET };
 	struct map_record *record = map->record;
-	struct store_map_target *target = find_target(record, nexus_storage(nexus));
+	struct store_map_target *target = find_target(record, nexus_array_name(nexus));
 	const enum store_auth auth = weakest(map, nexus);
 	bool changed;
 
@@ -167,7 +167,7 @@ void map_remember_target(struct map *map, struct nexus *nexus)
 	if (!target && record->target_count > 0) {
 		if (nexus->kind == NEXUS_SCSI)
 			return; /* the first target already identifies the array */
-		tell_another(map, nexus);
+		log_additional_target(map, nexus);
 	}
 	if (!target)
 		target = map_record_add_target(record, nexus);

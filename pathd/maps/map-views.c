@@ -42,7 +42,7 @@ static const char *no_path_name(enum plane_no_path action)
 }
 
 /* Adds how to open the map: the engine's NBD socket, or the kernel's device. */
-static void put_places(struct json_object *out, const struct map *map)
+static void put_endpoints(struct json_object *out, const struct map *map)
 {
 	const struct manager *manager = map->manager;
 	const char *name = map->record->stored.name;
@@ -60,11 +60,11 @@ static void put_places(struct json_object *out, const struct map *map)
 	put_text(out, "node", node);
 }
 
-static void put_unit(struct json_object *out, const struct map *map)
+static void put_lun(struct json_object *out, const struct map *map)
 {
-	struct plane_unit unit = { 0 };
+	struct plane_lun unit = { 0 };
 
-	map_fill_unit(map, &unit);
+	map_fill_lun(map, &unit);
 	put_number(out, "size_bytes", unit.capacity_blocks * unit.block_size);
 	put_number(out, "block_size", unit.block_size);
 	put_flag(out, "read_only", unit.read_only);
@@ -76,7 +76,7 @@ static void put_settings(struct json_object *out, const struct map *map)
 	const uint64_t held_until_us = no_path_until_us(map);
 
 	put_text(out, "policy", map->policy ? map->policy->name : "");
-	put_word(out, "policy_source", manager_policy_source_name(map->policy_source));
+	put_enum(out, "policy_source", manager_policy_source_name(map->policy_source));
 	put_text(out, "failback",
 		 map_failback(map) == POLICY_FAILBACK_IMMEDIATE ? "immediate" : "manual");
 	put_text(out, "no_path", no_path_name(no_path.action));
@@ -148,9 +148,9 @@ static struct json_object *describe_map(const struct map *map)
 	put_text(out, "product", map->unit.product.product);
 	put_text(out, "revision", map->unit.product.revision);
 	put_text(out, "serial", map->unit.identity.serial);
-	put_places(out, map);
-	put_word(out, "state", manager_map_state_name(state_of(map)));
-	put_unit(out, map);
+	put_endpoints(out, map);
+	put_enum(out, "state", manager_map_state_name(state_of(map)));
+	put_lun(out, map);
 	put_flag(out, "alua", map_asymmetric(map));
 	put_settings(out, map);
 	put_timers(out, map);
@@ -211,12 +211,12 @@ static void visit_map(const struct map *map,
 		.held_until_us = no_path_until_us(map),
 		.path_count = map->path_count + map->absent_count,
 		.usable_count = map_usable(map, NULL),
-		.disowned_count = map_disowned(map),
+		.non_owner_count = map_count_non_owners(map),
 		.refusal = map->refused ? map->trouble : "",
 		.removed = map_is_removed(map),
 	};
 
-	view.obstacle = reservation_obstacle(map, &view.reservation);
+	view.obstacle = reservation_why_denied(map, &view.reservation);
 	map_fill_loss(map, &view.loss);
 	visit(owner, &view);
 }
@@ -232,26 +232,26 @@ bool map_has_no_path(const struct map *map)
 	       map->state == MANAGER_MAP_FAILING;
 }
 
-static bool is_troubled(const struct map *map)
+static bool has_problem(const struct map *map)
 {
 	enum dsm_reservation_state state;
 
-	return map->refused || map_is_removed(map) || reservation_obstacle(map, &state) ||
-	       (map->state == MANAGER_MAP_NEW ? map_disowned(map) > 0 : map->state != MANAGER_MAP_OK);
+	return map->refused || map_is_removed(map) || reservation_why_denied(map, &state) ||
+	       (map->state == MANAGER_MAP_NEW ? map_count_non_owners(map) > 0 : map->state != MANAGER_MAP_OK);
 }
 
-void manager_visit_troubled_maps(struct manager *manager, size_t max,
+void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				 void (*visit)(void *owner, const struct manager_map_view *view),
 				 void *owner)
 {
 	size_t count = 0;
 
-	for (int turn = 0; turn < 2; turn++) {
-		const bool without_path = turn == 0;
+	for (int pass = 0; pass < 2; pass++) {
+		const bool without_path = pass == 0;
 		const struct map *map;
 
 		list_for_each(map, &manager->maps, node)
-			if (map_has_no_path(map) == without_path && is_troubled(map) && count++ < max)
+			if (map_has_no_path(map) == without_path && has_problem(map) && count++ < max)
 				visit_map(map, visit, owner);
 	}
 }

@@ -11,34 +11,34 @@
 #include "pathd/scsi-cdb.h"
 #include "pathd/state/wish.h"
 
-void map_record_read_wish(struct manager *manager, struct map_record *record)
+void map_record_link_config(struct manager *manager, struct map_record *record)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
-	record->wish = wishes ? wishes_find(wishes, WISH_MAP, record->stored.wwid) : NULL;
+	record->wish = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP, record->stored.wwid) : NULL;
 }
 
-void map_records_read_wishes(struct manager *manager)
+void map_records_link_config(struct manager *manager)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
 		const bool excluded = map_record_excluded(record);
-		const struct wish_map *had = record->wish ? &record->wish->map : NULL;
+		const struct config_object_map *had = record->wish ? &record->wish->map : NULL;
 		struct store_map before, after;
 
 		map_record_settings(record, &before);
-		map_record_read_wish(manager, record);
+		map_record_link_config(manager, record);
 		map_record_settings(record, &after);
-		record->rewished |= excluded != map_record_excluded(record) ||
+		record->config_changed |= excluded != map_record_excluded(record) ||
 				    memcmp(&before, &after, sizeof(before)) != 0 ||
-				    !wish_map_same_timers(had, record->wish ? &record->wish->map : NULL);
+				    !config_object_same_timers(had, record->wish ? &record->wish->map : NULL);
 	}
 }
 
 void map_record_settings(const struct map_record *record, struct store_map *out)
 {
-	const struct wish_map *wish = record->wish ? &record->wish->map : NULL;
+	const struct config_object_map *wish = record->wish ? &record->wish->map : NULL;
 
 	*out = record->stored;
 	if (!wish)
@@ -64,16 +64,16 @@ void map_record_settings(const struct map_record *record, struct store_map *out)
  */
 static const char *name_at(const struct path *path)
 {
-	const struct wishes *wishes = path->nexus->manager->setup.config->wishes;
-	const struct wish *wish = NULL;
+	const struct config_objects *config_objects = path->nexus->manager->setup.config->config_objects;
+	const struct config_object *wish = NULL;
 	uint32_t lun;
 
-	if (wishes && scsi_lun_number(path->lun, &lun) == 0)
-		wish = wishes_find_unit(wishes, path->nexus->target, lun);
+	if (config_objects && scsi_lun_number(path->lun, &lun) == 0)
+		wish = config_objects_find_lun(config_objects, path->nexus->target, lun);
 	return wish ? wish->map.name : "";
 }
 
-bool map_record_take_name(const struct path *path, struct map_record *record)
+bool map_record_use_config_name(const struct path *path, struct map_record *record)
 {
 	struct manager *manager = path->nexus->manager;
 	const char *name =
@@ -90,7 +90,7 @@ bool map_record_excluded(const struct map_record *record)
 	return record->wish && record->wish->map.excluded;
 }
 
-bool map_was_there(const struct manager *manager, const char *wwid)
+bool map_is_preexisting(const struct manager *manager, const char *wwid)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	char name[PLANE_NAME_MAX];
@@ -101,36 +101,36 @@ bool map_was_there(const struct manager *manager, const char *wwid)
 /*
  * A new LUN has no record, and an excluded LUN never gets one. Look it up by its prospective WWID.
  */
-bool map_excludes(const struct path *path)
+bool map_config_excludes(const struct path *path)
 {
 	struct manager *manager = path->nexus->manager;
-	const struct wishes *wishes = manager->setup.config->wishes;
-	const struct map_record *record = wishes ? map_record_for(manager, path) : NULL;
-	const struct wish *wish = record ? record->wish : NULL;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct map_record *record = config_objects ? map_record_for(manager, path) : NULL;
+	const struct config_object *wish = record ? record->wish : NULL;
 	char wwid[STORE_WWID_SIZE];
 
-	if (wishes && !record && map_identity_new(manager, path, wwid, NULL) == 0)
-		wish = wishes_find(wishes, WISH_MAP, wwid);
-	return wish && wish->map.excluded && !map_was_there(manager, wish->name);
+	if (config_objects && !record && map_identity_new(manager, path, wwid, NULL) == 0)
+		wish = config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
+	return wish && wish->map.excluded && !map_is_preexisting(manager, wish->name);
 }
 
 static int set_in_file(const struct map_record *record, const char *what, struct fault *fault)
 {
-	return fault_because(fault, CAUSE_SET_ELSEWHERE, -EPERM, "the %s of map %s is set in %s:%u", what,
+	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "the %s of map %s is set in %s:%u", what,
 			     record->stored.name, record->wish->file, record->wish->line);
 }
 
 int map_record_may_name(const struct map_record *record, const char *name, struct fault *fault)
 {
-	const char *wished = record->wish ? record->wish->map.name : "";
+	const char *configured = record->wish ? record->wish->map.name : "";
 
-	return *wished && strcmp(wished, name) != 0 ? set_in_file(record, "name", fault) : 0;
+	return *configured && strcmp(configured, name) != 0 ? set_in_file(record, "name", fault) : 0;
 }
 
 int map_record_may_set(const struct map_record *record, unsigned int fields, const char *what,
 		       struct fault *fault)
 {
-	const struct wish *wish = record->wish;
+	const struct config_object *wish = record->wish;
 
 	if (!wish || !(wish->map.specified & fields))
 		return 0;

@@ -69,18 +69,18 @@ struct map *map_find(struct manager *manager, const char *name)
 	struct map *map;
 
 	list_for_each(map, &manager->maps, node)
-		if (map_record_is_called(map->record, name))
+		if (map_record_matches_name(map->record, name))
 			return map;
 	return NULL;
 }
 
-size_t map_usable(const struct map *map, const struct path *but)
+size_t map_usable(const struct map *map, const struct path *except)
 {
 	const struct path *path;
 	size_t usable = 0;
 
 	list_for_each(path, &map->paths, in_map)
-		usable += path != but && path_carries_io(path);
+		usable += path != except && path_carries_io(path);
 	return usable;
 }
 
@@ -90,7 +90,7 @@ size_t map_in_service(const struct map *map)
 	return map->in_service - MIN_OF(map->in_service, map->mismatched);
 }
 
-void map_show(struct map *map)
+void map_unhide(struct map *map)
 {
 	if (map->detaching)
 		return;
@@ -119,20 +119,20 @@ void path_config_from(const struct config_map *config, struct dsm_path_config *o
 
 void map_read_config(struct map *map)
 {
-	const struct wish *wish = map->record ? map->record->wish : NULL;
+	const struct config_object *wish = map->record ? map->record->wish : NULL;
 	struct path *path;
 
 	map->config = config_map_for(map->manager->setup.config, map->unit.product.vendor,
 				     map->unit.product.product);
 	if (wish && wish->map.timers) {
 		map->own_config = *map->config;
-		wish_map_apply_timers(&wish->map, &map->own_config);
+		config_object_apply_timers(&wish->map, &map->own_config);
 		map->config = &map->own_config;
 	}
 	map->allow_weak_id = map->config->allow_weak_id;
 	path_config_from(map->config, &map->path_config);
 	list_for_each(path, &map->paths, in_map)
-		path_retime(path);
+		path_update_timer(path);
 }
 
 /* Context for storing a new record. The map may be freed before the write completes. */
@@ -182,7 +182,7 @@ static void record_map(struct map *map)
 struct map *map_new(const struct path *path, struct fault *fault)
 {
 	struct manager *manager = path->nexus->manager;
-	const struct dsm_unit *unit = &path->dsm.unit;
+	const struct dsm_lun *unit = &path->dsm.unit;
 	struct map *map = calloc(1, sizeof(*map));
 	bool is_new = false;
 
@@ -206,7 +206,7 @@ struct map *map_new(const struct path *path, struct fault *fault)
 		map->record = map_record_new(path, map->config, fault);
 	}
 	if (map->record &&
-	    !unit_index_put(&manager->maps_by_unit, &map->keys, &unit->identity, map)) {
+	    !lun_index_put(&manager->maps_by_lun, &map->keys, &unit->identity, map)) {
 		fault_set(fault, -ENOMEM, "no memory for a map");
 		map->record = NULL;
 	}
@@ -230,15 +230,15 @@ void map_free(struct map *map)
 
 	if (map->port_groups)
 		task_orphan(take(map->port_groups));
-	port_switch_end(map);
+	port_switch_free(map);
 	command_release(take(map->removal));
 	reservation_free(take(map->reservation));
-	refusal_end(&map->refusal);
-	refusal_end(&map->second_user);
-	refusal_end(&map->full);
-	refusal_end(&map->unprotected);
-	map_end_complaints(map);
-	map_end_refusals(map);
+	refusal_clear(&map->refusal);
+	refusal_clear(&map->second_user);
+	refusal_clear(&map->full);
+	refusal_clear(&map->unprotected);
+	map_alerts_free(map);
+	map_clear_duplicate_warnings(map);
 	map->record->map = NULL;
 	if (map->published && !map->removing && !manager->closing)
 		manager->setup.plane_ops->map_remove(manager->plane, map->id, true);
@@ -252,7 +252,7 @@ void map_free(struct map *map)
 	list_remove(&map->awaited);
 	list_remove(&map->node);
 	hash_remove(&manager->maps_by_id, &map->by_id);
-	unit_index_remove(&manager->maps_by_unit, &map->keys);
+	lun_index_remove(&manager->maps_by_lun, &map->keys);
 	free(map->published);
 	free(map);
 }
@@ -265,22 +265,22 @@ void map_remove_path(struct path *path)
 
 	if (!map)
 		return;
-	reservation_forget_path(path);
+	reservation_remove_path(path);
 	list_remove(&path->in_map);
 	path->map = NULL;
 	path->attributes.mismatch = PATH_MISMATCH_NONE;
-	refusal_end(&path->refusal);
+	refusal_clear(&path->refusal);
 	map->path_count--;
 	map->in_service -= dsm_path_in_service(&path->dsm);
 	map->kept = false;
-	map->let_go = !path->nexus->wanted;
-	map->taken_away = path->taken_away;
+	map->last_path_logged_out = !path->nexus->wanted;
+	map->unmapped_by_target = path->unmapped_by_target;
 	map_touch(map);
 }
 
 /* ---- reprobing ---- */
 
-void map_ask_again(struct map *map)
+void map_reprobe_paths(struct map *map)
 {
 	struct path *path;
 	struct path *after;
@@ -298,7 +298,7 @@ void map_ask_again(struct map *map)
 /* ---- reconciling at the end of the loop iteration ---- */
 
 /* A standby path counts as healthy, because the target has chosen that state. */
-static bool is_in_order(const struct map *map)
+static bool all_paths_healthy(const struct map *map)
 {
 	const struct path *path;
 
@@ -308,7 +308,7 @@ static bool is_in_order(const struct map *map)
 	return true;
 }
 
-size_t map_disowned(const struct map *map)
+size_t map_count_non_owners(const struct map *map)
 {
 	const struct path *path;
 	size_t count = 0;
@@ -318,7 +318,7 @@ size_t map_disowned(const struct map *map)
 	return count;
 }
 
-static enum manager_map_state judge(const struct map *map, size_t usable)
+static enum manager_map_state compute_state(const struct map *map, size_t usable)
 {
 	/* A map that is not published yet has no I/O to fail. */
 	if (map->refused || (usable == 0 && (!map->ever_usable || !map->published)))
@@ -328,7 +328,7 @@ static enum manager_map_state judge(const struct map *map, size_t usable)
 				       map->published->no_path == PLANE_NO_PATH_FAIL
 			       ? MANAGER_MAP_FAILING
 			       : MANAGER_MAP_QUEUEING;
-	return is_in_order(map) && map->absent_count == 0 ? MANAGER_MAP_OK : MANAGER_MAP_DEGRADED;
+	return all_paths_healthy(map) && map->absent_count == 0 ? MANAGER_MAP_OK : MANAGER_MAP_DEGRADED;
 }
 
 static const char *count_paths(struct map *map, size_t usable, char text[64])
@@ -340,7 +340,7 @@ static const char *count_paths(struct map *map, size_t usable, char text[64])
 }
 
 /* Updates the last event if the number of paths has changed, but the map's state has not. */
-static void count_again(struct map *map, size_t usable)
+static void update_path_counts(struct map *map, size_t usable)
 {
 	char text[64];
 
@@ -348,7 +348,7 @@ static void count_again(struct map *map, size_t usable)
 		map_note(map, count_paths(map, usable, text));
 }
 
-static void follow_state(struct map *map)
+static void update_state(struct map *map)
 {
 	const enum manager_map_state before = map->state;
 	const size_t usable = map->awaits_drain ? 0 : map_usable(map, NULL);
@@ -359,21 +359,21 @@ static void follow_state(struct map *map)
 		map->ever_usable = true;
 		map->expired = false;
 	}
-	map->absent_count = map_count_absent(map);
-	map->state = judge(map, usable);
+	map->absent_count = map_count_missing_paths(map);
+	map->state = compute_state(map, usable);
 	if (map->state == before) {
-		count_again(map, usable);
+		update_path_counts(map, usable);
 		return;
 	}
 	map->since_us = wall_clock_us();
 	count_paths(map, usable, count);
 	if (map->refused)
 		snprintf(text, sizeof(text), "%s", map->trouble);
-	else if (usable == 0 && map_disowned(map) > 0)
+	else if (usable == 0 && map_count_non_owners(map) > 0)
 		snprintf(text, sizeof(text),
 			 "0 of %zu paths usable; %zu lead to controllers that do not own the unit: "
 			 "if that lasts, have the storage move it there",
-			 map->path_count, map_disowned(map));
+			 map->path_count, map_count_non_owners(map));
 	else
 		snprintf(text, sizeof(text), "%s", count);
 	map_note(map, text);
@@ -395,7 +395,7 @@ static void follow_state(struct map *map)
  * Notifies the paths whose state depends on the others. A marginal path is used only while no other
  * path is usable. A path to a non-owning controller checks whether the LUN has moved to it.
  */
-static void tell_others(struct map *map)
+static void notify_dependent_paths(struct map *map)
 {
 	struct path *path;
 	struct path *after;
@@ -419,18 +419,18 @@ void map_reconcile(struct map *map, bool may_open)
 	}
 	map_store_luns(map);
 	map_update_attributes(map);
-	tell_others(map);
-	reservation_follow(map);
+	notify_dependent_paths(map);
+	reservation_reconcile(map);
 	map_choose_policy(map);
 	map_plan(map);
-	port_switch_follow(map);
+	port_switch_reconcile(map);
 	if (map_usable(map, NULL) > 0)
-		map->spared_ms = 0;
+		map->no_path_extra_ms = 0;
 	if (map->recorded && !map->hidden && !map->removing &&
-	    (map->published || may_open) && !gather_holds(map))
+	    (map->published || may_open) && !map_settle_delays(map))
 		map_publish(map);
-	follow_state(map);
-	known_follow(map);
+	update_state(map);
+	boot_maps_update(map);
 }
 
 struct map *maps_next_touched(struct manager *manager)

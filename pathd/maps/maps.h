@@ -9,14 +9,14 @@
 
 /* absent.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
-void nexus_follow_absence(struct nexus *nexus);
+void nexus_update_missing(struct nexus *nexus);
 /** Removes @nexus from the list of missing sessions. */
-void nexus_absence_end(struct nexus *nexus);
+void nexus_clear_missing(struct nexus *nexus);
 /**
  * Counts the paths that the map lacks because their sessions have not logged in since pathd
  * started.
  */
-size_t map_count_absent(const struct map *map);
+size_t map_count_missing_paths(const struct map *map);
 /** Returns whether the LUN may still appear on a session that has not been scanned yet. */
 bool map_record_is_awaited(const struct manager *manager, const struct map_record *record);
 /**
@@ -33,12 +33,12 @@ void map_record_fill_loss(const struct manager *manager, const struct map_record
 
 /* gather.c */
 /** Starts delaying new maps, because more paths are about to be probed. */
-void gather_begin(struct manager *manager);
+void map_settle_begin(struct manager *manager);
 /**
  * Returns whether publishing @map must be delayed. If so, the map is touched when the delay ends.
  */
-bool gather_holds(struct map *map);
-void gather_check(struct manager *manager);
+bool map_settle_delays(struct map *map);
+void map_settle_check(struct manager *manager);
 
 /* no-path.c */
 struct map_no_path {
@@ -60,109 +60,109 @@ uint64_t no_path_until_us(const struct map *map);
  * Restarts the no-path timeout if a reload has shortened it while I/O is queued. The file with the
  * longer timeout may be missing by mistake, so the I/O must not fail immediately.
  */
-void no_path_spare(struct map *map);
+void no_path_restart_timeout(struct map *map);
 /**
  * Passes the no-path policy to the data plane, for a pre-existing map that is not published yet.
  */
-void no_path_expect(struct manager *manager, const struct map_record *record);
+void no_path_set_preexisting(struct manager *manager, const struct map_record *record);
 
 /* unit-record.c */
-int unit_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
-void unit_records_free(struct manager *manager);
+int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+void lun_records_free(struct manager *manager);
 /** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
-struct unit_record *unit_record_find(struct manager *manager, const char *target, uint32_t lun);
+struct lun_record *lun_record_find(struct manager *manager, const char *target, uint32_t lun);
 /**
  * Creates or replaces a record in memory. Returns 0 or -ENOMEM.
  * @is_stored: the record is in the state database, or is being written to it
  */
-int unit_record_set(struct manager *manager, const struct store_unit *stored, bool is_stored);
+int lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
 /** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */
-void unit_records_forget(struct manager *manager, const struct map_record *map);
+void lun_records_purge(struct manager *manager, const struct map_record *map);
 /** Deletes a record from memory and from the state database. */
-void unit_record_drop(struct manager *manager, struct unit_record *record);
+void lun_record_delete(struct manager *manager, struct lun_record *record);
 /** Returns whether a LUN that the target reports should get a path. */
-bool unit_is_wanted(const struct nexus *nexus, uint64_t lun);
+bool lun_should_have_path(const struct nexus *nexus, uint64_t lun);
 /**
  * Returns whether to keep a path after its probe has read the WWID. The path of a detached LUN is
  * not kept. A record that belongs to a different WWID is deleted, and the session's default
  * applies.
  */
-bool unit_may_stay(const struct path *path);
+bool lun_may_keep_path(const struct path *path);
 /** Stores the WWID of @path in the record of its LUN, if the record has none yet. */
-void unit_record_learn(const struct path *path);
+void lun_record_learn_wwid(const struct path *path);
 /**
  * Marks the detached LUNs of the target for a WWID check. Call when the target reports a LUN
  * change.
  */
-void units_suspect(const struct nexus *nexus);
+void lun_records_suspect(const struct nexus *nexus);
 /** Notes that the target does not present this detached LUN, so it may reuse the number. */
-void unit_record_miss(struct unit_record *record);
+void lun_record_set_missing(struct lun_record *record);
 /** Calls lun_record_set_missing() for each detached LUN of the target that is not in @luns. */
-void units_suspect_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
+void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
 /** Creates paths for the attached LUNs of the target, whether or not REPORT LUNS lists them. */
-void units_find_wanted(struct nexus *nexus);
+void luns_probe_attached(struct nexus *nexus);
 /**
  * Call when a session is removed. If it is the last one to its target, deletes the target's
  * memory-only records, such as those of LUNs that were added by a sysfs scan.
  */
-void units_leave(const struct nexus *nexus);
+void lun_records_delete_transient(const struct nexus *nexus);
 /** Sets whether only attached LUNs get paths. LUNs that already have a path count as attached. */
-void nexus_want_only(struct nexus *nexus, bool only_wanted);
+void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan);
 
 /* unit-attach.c, unit-detach.c */
-void unit_attaches_free(struct manager *manager);
-void unit_detaches_free(struct manager *manager);
+void lun_attaches_free(struct manager *manager);
+void lun_detaches_free(struct manager *manager);
 /**
  * Returns whether the path's LUN is being detached and has no map. No new map may be created for
  * it.
  */
-bool unit_is_leaving(const struct path *path);
+bool lun_detach_blocks_map(const struct path *path);
 
 /* unit-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
 /**
  * In manual scan mode, treats a new disk as an attach of its LUN, and a deleted disk as a detach.
  */
-void units_follow_disks(struct nexus *nexus);
+void luns_sync_disks(struct nexus *nexus);
 /**
  * In automatic scan mode, treats a LUN as detached if its map was removed and its disk was then
  * deleted. This lasts until a disk reappears, or until luns_clear_deleted().
  */
-void units_follow_removed(struct nexus *nexus);
+void luns_sync_removed(struct nexus *nexus);
 /**
  * Lets the LUNs that luns_sync_removed() detached get paths again. Call for a rescan or a login.
  */
-void units_forget_deleted(const struct nexus *nexus);
+void luns_clear_deleted(const struct nexus *nexus);
 /**
  * Sends a command through the data plane. In manual scan mode, prevents the kernel from creating
  * disks for REPORT LUNS, and from recreating a deleted disk.
  */
-void unit_execute(struct manager *manager, struct plane_command *command);
+void lun_send_command(struct manager *manager, struct plane_command *command);
 /** Returns whether REPORT LUNS can be sent without making the kernel create unwanted disks. */
-bool units_can_be_listed(const struct nexus *nexus);
+bool luns_can_be_listed(const struct nexus *nexus);
 /** Deletes the SCSI disk of a LUN that has no path, unless the disk is in use. */
-void unit_end_disk(struct nexus *nexus, uint64_t lun);
+void lun_delete_disk(struct nexus *nexus, uint64_t lun);
 /**
  * Deletes unused disks of detached LUNs. A daemon that crashed, or a scan, can leave such disks.
  */
-void units_end_unwanted(struct nexus *nexus);
+void luns_delete_unwanted(struct nexus *nexus);
 /**
  * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
  * only once, when an adopted session first finishes probing.
  */
-void units_end_left_over(struct nexus *nexus);
+void luns_delete_leftover(struct nexus *nexus);
 /** Deletes a disk that was created only for a pass-through query. @lun: NULL for all LUNs */
-void units_end_looked_at(struct nexus *nexus, const uint64_t *lun);
+void luns_delete_queried(struct nexus *nexus, const uint64_t *lun);
 
 /* ended-units.c */
 /**
  * Schedules the deletion of a LUN's device in the data plane. Its path must have been freed.
  * @replaced: a different logical unit now has this LUN, and is probed afterwards
  */
-void unit_ended(struct nexus *nexus, uint64_t lun, bool replaced);
+void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced);
 /** Returns whether the deletion of the LUN's device is scheduled. */
-bool unit_is_ending(const struct nexus *nexus, uint64_t lun);
-void units_end(struct manager *manager);
-void units_free(struct manager *manager);
+bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun);
+void lun_deletions_run(struct manager *manager);
+void lun_deletions_free(struct manager *manager);
 
 /* nexus.c */
 /**
@@ -176,14 +176,14 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 void nexus_clear(struct nexus *nexus);
 struct nexus *nexus_by_id(struct manager *manager, uint32_t id);
 /** Reserves @id for a later request. Other sessions get it only if no other ID is free. */
-void nexus_promise_id(struct manager *manager, uint32_t id);
+void nexus_reserve_id(struct manager *manager, uint32_t id);
 /**
  * Marks a pre-existing nexus as being adopted. Pre-existing maps are left unchanged until its LUNs
  * are probed, or pathd stops waiting for it.
  */
-void nexus_await(struct nexus *nexus);
+void nexus_adoption_begin(struct nexus *nexus);
 /** Stops waiting for the adoption of @nexus. Does nothing if it is not being adopted. */
-void nexus_await_no_more(struct nexus *nexus);
+void nexus_adoption_end(struct nexus *nexus);
 #define NEXUS_SUMMARY_SIZE 96
 /** Formats the session ID and the number of paths and usable paths. */
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
@@ -194,15 +194,15 @@ void nexus_take_down(struct nexus *nexus);
 /** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
 /** Schedules a LUN scan after scan-interval, because not all targets announce new LUNs. */
-void nexus_scan_in_time(struct nexus *nexus);
+void nexus_schedule_periodic_scan(struct nexus *nexus);
 /** Returns whether the session selector @which of a command matches @nexus. */
-bool nexus_selected(const struct nexus *nexus, const struct manager_which *which);
+bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which);
 /**
  * Set @fault for such commands: -ENOENT if no session matches, -EOPNOTSUPP if pathd cannot manage
  * it.
  */
-int nexus_none(struct fault *fault);
-int nexus_not_ours(const struct nexus *nexus, struct fault *fault);
+int nexus_error_not_found(struct fault *fault);
+int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault);
 void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
 /**
  * If the scan and all probes have finished, marks the session as up and completes waiting commands.
@@ -215,27 +215,27 @@ void nexus_settle(struct nexus *nexus);
  * change.
  * @doubts: the data plane's new revalidation generation; see plane.h
  */
-void doubt_begin(struct nexus *nexus, uint64_t doubts);
+void lun_revalidate_begin(struct nexus *nexus, uint64_t doubts);
 /**
  * Records that the path's WWID was confirmed.
  * @doubts: nexus->doubts when the commands were sent
  * @inquiries: manager->inquiries when the commands were sent
  */
-void path_trust(struct path *path, uint64_t doubts, uint64_t inquiries);
+void path_confirm_wwid(struct path *path, uint64_t doubts, uint64_t inquiries);
 /** Starts the pending WWID checks of all nexuses. Call at the end of an event loop iteration. */
-void doubts_ask(struct manager *manager);
+void lun_revalidate_run(struct manager *manager);
 /**
  * Polls one LUN for a REPORTED LUNS DATA HAS CHANGED unit attention. Call this before each REPORT
  * LUNS, because that command clears the unit attention for all LUNs.
  */
-void doubt_hear(struct nexus *nexus);
+void lun_revalidate_poll(struct nexus *nexus);
 /**
  * Schedules another check of all LUNs. A unit attention during a WWID check usually repeats a known
  * change. However, SPC-4 and later targets report a change only once, on any LUN, so it may be new.
  */
-void doubt_ask_again(struct nexus *nexus);
+void lun_revalidate_repeat(struct nexus *nexus);
 /** Arms the timer that polls for LUN changes every nop-interval while the nexus is up. */
-void doubt_listen(struct nexus *nexus);
+void lun_revalidate_arm_poll(struct nexus *nexus);
 
 /* scsi-port.c */
 /**
@@ -249,7 +249,7 @@ void scsi_port_list(struct scsi_port *port);
 /**
  * Removes the paths of @port and frees it. The data plane reports it again when it has LUNs again.
  */
-void scsi_port_end(struct scsi_port *port, const char *why);
+void scsi_port_remove(struct scsi_port *port, const char *why);
 struct scsi_port *scsi_port_find(struct manager *manager, const char *name);
 
 /* task.c: SCSI commands that pathd itself sends */
@@ -283,19 +283,19 @@ bool path_event(struct path *path, struct dsm_path_event *event);
 /**
  * Handles the result of a probe. @events: mask of the dsm_event_flag values seen during the probe
  */
-void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *unit, uint32_t events,
+void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *unit, uint32_t events,
 		   const struct fault *fault);
 /**
  * Handles the result of a path check.
  * @rule: NULL for GOOD status
- * @other_unit: the LUN did not confirm the identity that the path has recorded
+ * @different_lun: the LUN did not confirm the identity that the path has recorded
  */
 void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule,
-		   bool other_unit);
+		   bool different_lun);
 /** Checks the path now, if it is in service. */
-void path_ask(struct path *path);
+void path_check_now(struct path *path);
 /** Recomputes the path's timer after its configuration has changed. */
-void path_retime(struct path *path);
+void path_update_timer(struct path *path);
 void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
 /**
  * Applies the error rule that an I/O or a command of pathd has matched. Returns false if @path was
@@ -333,10 +333,10 @@ bool reservation_wanted(const struct manager *manager, const struct config_map *
 /**
  * Enables or disables reservations as configured, and updates the state machine's list of paths.
  */
-void reservation_follow(struct map *map);
+void reservation_reconcile(struct map *map);
 void reservation_free(struct reservation *reservation);
 /** Removes @path from its map's reservation. Call before the path leaves the map. */
-void reservation_forget_path(struct path *path);
+void reservation_remove_path(struct path *path);
 /** Handles a command result that may indicate a change of the registered keys. */
 void reservation_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule);
 /**
@@ -347,15 +347,15 @@ void reservation_suspect(struct map *map);
  * Returns why a map that should use reservations cannot (no key, or no support by the LUN), or
  * NULL.
  */
-const char *reservation_missing(const struct map *map);
+const char *reservation_why_unavailable(const struct map *map);
 /** Returns whether the keys are being read after a reservation conflict. */
-bool reservation_checks(const struct map *map);
+bool reservation_is_checking(const struct map *map);
 /** Returns whether keys are being registered on the map's paths. */
-bool reservation_joins(const struct map *map);
+bool reservation_is_joining(const struct map *map);
 /** Returns whether another node has preempted this node's keys. @reservation may be NULL. */
 bool reservation_is_fenced(const struct reservation *reservation);
 /** Returns why the map's reservation denies this node access, or NULL. Sets @state to its state. */
-const char *reservation_obstacle(const struct map *map, enum dsm_reservation_state *state);
+const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state);
 void reservation_fill_table(const struct map *map, struct map_table *table);
 /** Returns whether any map has yet to determine if its reservation allows I/O. */
 bool reservations_pending(const struct manager *manager);
@@ -367,7 +367,7 @@ void scsi_passes_free(struct manager *manager);
  * Returns whether a pass-through query is outstanding for which the kernel may have created this
  * disk.
  */
-bool scsi_looks_at(const struct nexus *nexus, uint64_t lun);
+bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun);
 
 /* map-place.c */
 /**
@@ -376,11 +376,11 @@ bool scsi_looks_at(const struct nexus *nexus, uint64_t lun);
  */
 void map_place_path(struct path *path);
 /** Clears the duplicate-WWID warnings of other maps that refer to @map. Call when @map is freed. */
-void map_end_refusals(const struct map *map);
+void map_clear_duplicate_warnings(const struct map *map);
 /** Removes @path from its map if its session has logged in again with weaker authentication. */
-void map_doubt_path(struct path *path);
+void map_recheck_path_auth(struct path *path);
 /** Removes all paths from a map whose LUN is now excluded, and places them again. */
-void map_disband(struct map *map);
+void map_release_paths(struct map *map);
 void map_place_again(struct manager *manager);
 /** Places the paths that are waiting for @map. */
 void map_place_waiting(const struct map *map);
@@ -422,30 +422,30 @@ void nexus_clear_duplicates(struct nexus *nexus);
  * Starts verifying with a probe key that @path, which reports the map's WWID on a new target or LUN
  * number, reaches the same logical unit. The path is placed again when the result is known.
  */
-void mark_begin(struct map *map, struct path *path);
-extern const char mark_hint[]; /* suggested fix if the verification fails */
+void map_verify_lun_begin(struct map *map, struct path *path);
+extern const char verify_lun_hint[]; /* suggested fix if the verification fails */
 /** Stops the verification of @path and discards its result. Does nothing if there is none. */
-void mark_end(struct path *path);
+void map_verify_lun_end(struct path *path);
 
 /* map-storage.c */
 /**
  * Copies the WWID as the LUN reports it to every node: without the suffix that pathd may have
  * added.
  */
-void map_record_shown(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
+void map_record_reported_wwid(const struct map_record *record, char wwid[STORE_WWID_SIZE]);
 /** Indexes the record by the reported WWID, if its stored WWID has a suffix. */
-void map_record_list_shown(struct manager *manager, struct map_record *record);
-void map_record_unlist_shown(struct manager *manager, struct map_record *record);
+void map_record_index_reported(struct manager *manager, struct map_record *record);
+void map_record_unindex_reported(struct manager *manager, struct map_record *record);
 /**
  * Returns the name that identifies the array: the target name, or the transport if that is not
  * stable.
  */
-const char *nexus_storage(const struct nexus *nexus);
+const char *nexus_array_name(const struct nexus *nexus);
 /**
  * Returns whether two nexuses reach the same array, so that a locally unique ID identifies a LUN.
  */
-bool nexus_same_storage(const struct nexus *nexus, const struct nexus *other);
-bool map_is_of_storage(const struct map *map, const struct nexus *nexus);
+bool nexus_same_array(const struct nexus *nexus, const struct nexus *other);
+bool map_is_on_array(const struct map *map, const struct nexus *nexus);
 /** Returns the unused record of the map that the path's LUN had before, or NULL. */
 struct map_record *map_record_for(struct manager *manager, const struct path *path);
 /**
@@ -457,10 +457,10 @@ int map_identity_new(struct manager *manager, const struct path *path, char wwid
  * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
  * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.
  */
-bool map_record_is_meant(const struct manager *manager, const struct map_record *record,
+bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
 			 const char *identity);
 /** Compares the LUNs of two maps like strcmp(), in an order that is the same on all hosts. */
-int map_compare_units(const struct map *map, const struct map *other);
+int map_compare_luns(const struct map *map, const struct map *other);
 
 /* map-trust.c */
 /**
@@ -468,37 +468,37 @@ int map_compare_units(const struct map *map, const struct map *other);
  * -EACCES.
  * @map: the map of @record, or NULL if it does not exist
  */
-int map_record_admits(const struct map_record *record, const struct map *map,
+int map_record_check_auth(const struct map_record *record, const struct map *map,
 		      const struct config_map *config, const struct path *path,
 		      struct fault *fault);
 /** Returns whether the path's target must be verified with a probe key before the path may join. */
-bool map_record_doubts(const struct map_record *record, const struct config_map *config,
+bool map_record_must_verify(const struct map_record *record, const struct config_map *config,
 		       const struct path *path);
 /**
  * Stores permanently that the target of @nexus has presented the map's LUN, and its authentication.
  */
 void map_remember_target(struct map *map, struct nexus *nexus);
 /** Returns whether this target has ever presented the map's LUN. */
-bool map_record_knows(const struct map_record *record, const char *target_name);
+bool map_record_has_target(const struct map_record *record, const char *target_name);
 
 /* refusal.c */
 /**
- * In the status until refusal_end(). @refusal: the owner's; @hint: static, what can be done
- * @event: identifies the condition; must not be EVENT_OF_STATE
+ * In the status until refusal_clear(). @refusal: the owner's; @hint: static, what can be done
+ * @event: identifies the condition; must not be EVENT_STATE_CHANGE
  */
-void refusal_keep(struct manager *manager, struct refusal **refusal, enum event event,
+void refusal_set(struct manager *manager, struct refusal **refusal, enum event event,
 		  const char *noun, const char *name, const char *reason, const char *hint);
 /** Changes the name of the object that the entry refers to. @refusal may be NULL. */
 void refusal_rename(struct refusal *refusal, const char *noun, const char *name);
 /** Removes the entry from the status and frees it. Does nothing if *@refusal is NULL. */
-void refusal_end(struct refusal **refusal);
+void refusal_clear(struct refusal **refusal);
 
 /* map-complaints.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
-void map_hear_complaint(struct map *map, const struct dsm_rule *rule);
+void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
 /** Updates the status entries of the map's alerts after a rename. */
-void map_rename_complaints(struct map *map);
-void map_end_complaints(struct map *map);
+void map_alerts_rename(struct map *map);
+void map_alerts_free(struct map *map);
 
 /* map.c */
 /**
@@ -506,10 +506,10 @@ void map_end_complaints(struct map *map);
  */
 struct map *map_new(const struct path *path, struct fault *fault);
 /** Probes all paths of the map again, for example because one path has seen a new size first. */
-void map_ask_again(struct map *map);
+void map_reprobe_paths(struct map *map);
 void map_remove_path(struct path *path);
 /** Lets a map that was removed by a command be published again. */
-void map_show(struct map *map);
+void map_unhide(struct map *map);
 void map_touch(struct map *map); /* schedules map_reconcile() */
 /** Removes the next map from the dirty list and returns it, or NULL if the list is empty. */
 struct map *maps_next_touched(struct manager *manager);
@@ -531,9 +531,9 @@ const char *map_device(const struct map *map, char name[32]);
 struct map *map_find(struct manager *manager, const char *name);
 void map_free(struct map *map);
 void map_note(struct map *map, const char *text);
-size_t map_usable(const struct map *map, const struct path *but);
+size_t map_usable(const struct map *map, const struct path *except);
 /** Counts the paths to controllers that are connected, but do not own the LUN. */
-size_t map_disowned(const struct map *map);
+size_t map_count_non_owners(const struct map *map);
 void map_read_config(struct map *map);
 /** Converts the path options of @config to a configuration for the path state machine. */
 void path_config_from(const struct config_map *config, struct dsm_path_config *out);
@@ -558,16 +558,16 @@ void map_attributes_on_check(struct path *path);
 /** Removes a map that has no paths and no known users. May free @map. */
 void map_retire(struct map *map);
 /** Removes the map from the data plane before a logout. map_unhide() reverts this. */
-void map_leave(struct map *map);
+void map_remove_for_logout(struct map *map);
 /** Callbacks for a map removal: the data plane has refused it, or has completed it. */
-void map_on_kept(struct map *map, struct fault *fault); /* prefixes @fault with the name */
+void map_on_remove_failed(struct map *map, struct fault *fault); /* prefixes @fault with the name */
 /** Like manager_map_rename(), but also if a configuration file sets the name. */
 int map_rename(struct map *map, const char *name, const struct manager_reply *reply, struct fault *fault);
-void map_on_gone(struct map *map);
+void map_on_removed(struct map *map);
 /** The data plane cannot load the published table; or it now has, if @fault->code is 0. */
-void map_on_trouble(struct map *map, const struct fault *fault);
+void map_on_load_error(struct map *map, const struct fault *fault);
 /** The map's LUN is also in use outside the map; or it no longer is, if @fault->code is 0. */
-void map_on_shared(struct map *map, const struct fault *fault);
+void map_on_outside_user(struct map *map, const struct fault *fault);
 
 /* map-device.c */
 /** Returns whether the map can be opened by its name and has a usable path. */
@@ -584,22 +584,22 @@ const struct map *map_without_device(struct manager *manager,
 /**
  * Schedules another check of the commands that wait for devices. Returns false if out of memory.
  */
-bool map_devices_look_again(struct manager *manager);
+bool map_devices_poll_later(struct manager *manager);
 
 /* known.c: maps that are created early at boot */
 /** Reads the list of boot maps, and has the data plane claim their disks. Blocks. */
-int known_load(struct manager *manager, struct fault *fault);
-void known_free(struct manager *manager);
+int boot_maps_load(struct manager *manager, struct fault *fault);
+void boot_maps_free(struct manager *manager);
 /** Updates the map's entry in the list. Call after each change of the map. */
-void known_follow(const struct map *map);
+void boot_maps_update(const struct map *map);
 /** Removes a LUN that pathd no longer manages from the list. */
-void known_forget(struct manager *manager, const char *wwid);
+void boot_maps_remove(struct manager *manager, const char *wwid);
 /** Returns the map name for @wwid: "" if it has none yet, NULL if the WWID is not in the list. */
-const char *known_name(const struct manager *manager, const char *wwid);
+const char *boot_maps_find_name(const struct manager *manager, const char *wwid);
 /**
  * Returns whether this is the early-boot instance, and it must leave the LUN to the main daemon.
  */
-bool known_defers(const struct path *path);
+bool boot_maps_should_defer(const struct path *path);
 
 /* map-views.c */
 /**
@@ -610,25 +610,25 @@ bool map_has_no_path(const struct map *map);
 
 /* map-wish.c */
 /** Links all records to their sections in a newly loaded configuration. */
-void map_records_read_wishes(struct manager *manager);
+void map_records_link_config(struct manager *manager);
 /** Links a record to its section in the current configuration. */
-void map_record_read_wish(struct manager *manager, struct map_record *record);
+void map_record_link_config(struct manager *manager, struct map_record *record);
 /** Returns the map's effective settings. Configuration files take precedence over commands. */
 void map_record_settings(const struct map_record *record, struct store_map *out);
 /**
  * Gives a new map the name that is configured for its WWID, or for the target and LUN of @path.
  * Returns false if there is no such name, or another map has it.
  */
-bool map_record_take_name(const struct path *path, struct map_record *record);
+bool map_record_use_config_name(const struct path *path, struct map_record *record);
 /** Returns whether a configuration file excludes the LUN from getting a map. */
 bool map_record_excluded(const struct map_record *record);
 /** Returns whether the kernel has a pre-existing map with this WWID that is not adopted yet. */
-bool map_was_there(const struct manager *manager, const char *wwid);
+bool map_is_preexisting(const struct manager *manager, const char *wwid);
 /**
  * Returns whether the configuration forbids a map for the path's LUN. A pre-existing map is exempt,
  * because it may be open; a reload removes it when that is possible.
  */
-bool map_excludes(const struct path *path);
+bool map_config_excludes(const struct path *path);
 /**
  * Checks that a command may set this name. Returns -EPERM if a configuration file sets another one.
  */
@@ -645,7 +645,7 @@ int map_record_may_set(const struct map_record *record, unsigned int fields, con
 /* map-plan.c */
 /** Returns the map's own failback setting, or else that of pathd.conf. */
 enum policy_failback map_failback(const struct map *map);
-void map_fill_unit(const struct map *map, struct plane_unit *unit);
+void map_fill_lun(const struct map *map, struct plane_lun *unit);
 void map_plan(struct map *map);
 bool map_publish(struct map *map);
 bool map_asymmetric(const struct map *map);
@@ -655,7 +655,7 @@ void map_choose_policy(struct map *map);
 /** Adds a fence in memory only, replacing any fence of the same key. Returns 0 or -ENOMEM. */
 int map_record_add_fence(struct map_record *record, const struct store_fence *stored);
 /** Returns the record of the fence that a peer has applied to this node, or NULL. */
-const struct store_fence *reservation_suffered(const struct reservation *reservation);
+const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation);
 
 /* map-record.c */
 /** Returns whether the running system depends on the map; see state/system-maps.h. */
@@ -664,15 +664,15 @@ int map_records_load(struct manager *manager, const struct store_image *image,
 		     struct fault *fault);
 void map_records_free(struct manager *manager);
 /** Adds the record to the manager's list and hash tables. */
-void map_record_list(struct manager *manager, struct map_record *record);
+void map_record_register(struct manager *manager, struct map_record *record);
 /** Removes the record from the manager's list and hash tables. No map may be using it. */
-void map_record_unlist(struct manager *manager, struct map_record *record);
+void map_record_unregister(struct manager *manager, struct map_record *record);
 void map_record_free(struct map_record *record);
 struct map_record *map_record_find(struct manager *manager, const char *wwid);
 /** Returns whether @name is the record's name, alias, WWID or /dev/mapper path. */
-bool map_record_is_called(const struct map_record *record, const char *name);
+bool map_record_matches_name(const struct map_record *record, const char *name);
 /** Returns the record for which map_record_matches_name() is true, or NULL. */
-struct map_record *map_record_called(struct manager *manager, const char *name);
+struct map_record *map_record_find_by_name(struct manager *manager, const char *name);
 /**
  * Creates and names the record of a new LUN, without storing it. Returns NULL and sets @fault on
  * failure.
@@ -682,7 +682,7 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 /** Adds the target of @nexus in memory only. Returns NULL if out of memory. */
 struct store_map_target *map_record_add_target(struct map_record *record,
 					       const struct nexus *nexus);
-bool map_name_taken(struct manager *manager, const char *name, const struct map_record *but);
+bool map_name_taken(struct manager *manager, const char *name, const struct map_record *except);
 /** Replaces the record's name, alias and settings in memory. */
 void map_record_change(struct manager *manager, struct map_record *record,
 		       const struct store_map *stored);

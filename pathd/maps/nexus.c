@@ -17,21 +17,21 @@ struct nexus *nexus_by_id(struct manager *manager, uint32_t id)
 	return id < PLANE_SESSIONS_MAX ? manager->by_id[id] : NULL;
 }
 
-static bool is_among(const uint8_t *ids, uint32_t id)
+static bool id_is_set(const uint8_t *ids, uint32_t id)
 {
 	return ids[id / 8] >> id % 8 & 1;
 }
 
-static void set_among(uint8_t *ids, uint32_t id, bool among)
+static void set_id_bit(uint8_t *ids, uint32_t id, bool value)
 {
-	if (is_among(ids, id) != among)
+	if (id_is_set(ids, id) != value)
 		ids[id / 8] ^= (uint8_t)(1U << id % 8);
 }
 
-void nexus_promise_id(struct manager *manager, uint32_t id)
+void nexus_reserve_id(struct manager *manager, uint32_t id)
 {
 	if (id < PLANE_SESSIONS_MAX)
-		set_among(manager->ids_promised, id, true);
+		set_id_bit(manager->ids_reserved, id, true);
 }
 
 /*
@@ -43,17 +43,17 @@ void nexus_promise_id(struct manager *manager, uint32_t id)
 static int choose_id(struct manager *manager, uint32_t wanted, uint32_t *id, struct fault *fault)
 {
 	if (wanted > 0 && wanted < PLANE_SESSIONS_MAX && !manager->by_id[wanted] &&
-	    !is_among(manager->ids_used, wanted)) {
+	    !id_is_set(manager->ids_used, wanted)) {
 		*id = wanted;
 		return 0;
 	}
 	for (uint32_t tried = 0; tried < 2 * PLANE_SESSIONS_MAX; tried++) {
 		const uint32_t next = (manager->last_session_id + 1) % PLANE_SESSIONS_MAX;
-		const bool spare = tried < PLANE_SESSIONS_MAX &&
-				   (is_among(manager->ids_promised, next) || is_among(manager->ids_used, next));
+		const bool avoid = tried < PLANE_SESSIONS_MAX &&
+				   (id_is_set(manager->ids_reserved, next) || id_is_set(manager->ids_used, next));
 
 		manager->last_session_id = next;
-		if (next != 0 && !manager->by_id[next] && !spare) {
+		if (next != 0 && !manager->by_id[next] && !avoid) {
 			*id = next;
 			return 0;
 		}
@@ -70,7 +70,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	nexus->manager = manager;
 	nexus->kind = kind;
 	nexus->wanted = true;
-	nexus->lun_room = DSM_SCAN_LUNS_FEW;
+	nexus->lun_list_capacity = DSM_SCAN_LUNS_INITIAL;
 	nexus->state = MANAGER_SESSION_CONNECTING;
 	nexus->since_us = wall_clock_us();
 	list_init(&nexus->node);
@@ -85,7 +85,7 @@ int nexus_init(struct manager *manager, struct nexus *nexus, enum nexus_kind kin
 	hash_init(&nexus->paths_by_lun);
 	if (choose_id(manager, wanted_id, &nexus->id, fault) < 0)
 		return -ENOSPC;
-	set_among(manager->ids_used, nexus->id, true);
+	set_id_bit(manager->ids_used, nexus->id, true);
 	list_append(&manager->nexuses, &nexus->node);
 	manager->by_id[nexus->id] = nexus;
 	return 0;
@@ -104,14 +104,14 @@ static void free_paths(struct nexus *nexus)
 	}
 }
 
-void nexus_await(struct nexus *nexus)
+void nexus_adoption_begin(struct nexus *nexus)
 {
 	nexus->adopting = true;
 	nexus->has_old_disks = true;
 	nexus->manager->adopting++;
 }
 
-void nexus_await_no_more(struct nexus *nexus)
+void nexus_adoption_end(struct nexus *nexus)
 {
 	if (!nexus->adopting)
 		return;
@@ -122,17 +122,17 @@ void nexus_await_no_more(struct nexus *nexus)
 
 void nexus_clear(struct nexus *nexus)
 {
-	nexus_await_no_more(nexus);
-	nexus_absence_end(nexus);
+	nexus_adoption_end(nexus);
+	nexus_clear_missing(nexus);
 	if (nexus->scan)
 		task_orphan(take(nexus->scan));
-	left_out_free(nexus);
+	skipped_luns_free(nexus);
 	free_paths(nexus);
-	units_leave(nexus);
+	lun_records_delete_transient(nexus);
 	hash_clear(&nexus->paths_by_lun);
 	command_release(take(nexus->rescan_command));
 	nexus->rescan_timer = sd_event_source_disable_unref(nexus->rescan_timer);
-	nexus->listen_timer = sd_event_source_disable_unref(nexus->listen_timer);
+	nexus->poll_timer = sd_event_source_disable_unref(nexus->poll_timer);
 	list_remove(&nexus->settled);
 	if (nexus->id != 0)
 		nexus->manager->by_id[nexus->id] = NULL;
@@ -141,7 +141,7 @@ void nexus_clear(struct nexus *nexus)
 	 * reused.
 	 */
 	if (nexus->kind == NEXUS_ISCSI && !nexus->reached)
-		set_among(nexus->manager->ids_used, nexus->id, false);
+		set_id_bit(nexus->manager->ids_used, nexus->id, false);
 	list_remove(&nexus->node);
 }
 
@@ -154,7 +154,7 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
 		return;
 	nexus->state = state;
 	nexus->since_us = wall_clock_us();
-	nexus_follow_absence(nexus);
+	nexus_update_missing(nexus);
 	if (!why)
 		return;
 	snprintf(name, sizeof(name), "%u", nexus->id);
@@ -205,7 +205,7 @@ void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
  * Staggers the interval by session ID, so that sessions that log in together do not always scan
  * together.
  */
-void nexus_scan_in_time(struct nexus *nexus)
+void nexus_schedule_periodic_scan(struct nexus *nexus)
 {
 	const uint32_t interval_ms = nexus->manager->setup.config->session.scan_interval_ms;
 
@@ -234,11 +234,11 @@ void nexus_bring_up(struct nexus *nexus)
 
 		path_event(path, &event);
 	}
-	units_forget_deleted(nexus);
+	luns_clear_deleted(nexus);
 	task_scan(nexus);
 }
 
-static void end_rescan(struct nexus *nexus, const char *text, const struct fault *fault)
+static void complete_rescan(struct nexus *nexus, const char *text, const struct fault *fault)
 {
 	command_part_session(nexus->rescan_command, nexus->portal[0] ? nexus->portal : nexus->target,
 			     text, nexus->id, fault);
@@ -252,11 +252,11 @@ void nexus_take_down(struct nexus *nexus)
 
 	if (nexus->scan)
 		task_orphan(take(nexus->scan));
-	left_out_stop(nexus);
+	skipped_luns_stop(nexus);
 	if (nexus->rescan_timer)
 		timer_stop(nexus->rescan_timer);
-	if (nexus->listen_timer)
-		timer_stop(nexus->listen_timer);
+	if (nexus->poll_timer)
+		timer_stop(nexus->poll_timer);
 	list_for_each_safe(path, after, &nexus->paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 
@@ -267,14 +267,14 @@ void nexus_take_down(struct nexus *nexus)
 			task_orphan(take(path->probe));
 		if (path->check)
 			task_orphan(take(path->check));
-		mark_end(path);
+		map_verify_lun_end(path);
 		path_event(path, &event);
 	}
 	list_remove(&nexus->settled);
 	nexus->probes_running = 0;
 	nexus->checks.out = nexus->checks.unanswered = 0;
 	nexus->rechecks.out = nexus->rechecks.unanswered = 0;
-	end_rescan(nexus, NULL, &(struct fault){ .code = -ENOTCONN, .text = "the connection has ended" });
+	complete_rescan(nexus, NULL, &(struct fault){ .code = -ENOTCONN, .text = "the connection has ended" });
 }
 
 void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE])
@@ -299,16 +299,16 @@ void nexus_settle(struct nexus *nexus)
 		return;
 	nexus_summarize(nexus, text);
 	nexus_clear_duplicates(nexus);
-	units_follow_disks(nexus);
-	units_end_left_over(nexus);
+	luns_sync_disks(nexus);
+	luns_delete_leftover(nexus);
 	if (nexus->state == MANAGER_SESSION_PROBING) {
 		nexus_set_state(nexus, MANAGER_SESSION_UP, text);
-		manager_trim_later(nexus->manager);
-		doubt_listen(nexus);
+		manager_schedule_trim(nexus->manager);
+		lun_revalidate_arm_poll(nexus);
 	}
-	nexus_await_no_more(nexus);
+	nexus_adoption_end(nexus);
 	list_remove(&nexus->settled);
 	list_append(&nexus->manager->settled_nexuses, &nexus->settled);
 	manager_settle_soon(nexus->manager);
-	end_rescan(nexus, text, NULL);
+	complete_rescan(nexus, text, NULL);
 }

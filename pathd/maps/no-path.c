@@ -4,7 +4,7 @@
 #include "manager/timer.h"
 #include "maps.h"
 
-#define SPARED_MAX_MS UINT64_C(0x7fffffff) /* plus the longest timeout, this fits 32 bits */
+#define EXTRA_MAX_MS UINT64_C(0x7fffffff) /* plus the longest timeout, this fits 32 bits */
 
 struct map_no_path no_path_of(const struct manager *manager, const struct config_map *config,
 			      const struct map_record *record)
@@ -30,7 +30,7 @@ struct map_no_path no_path_of(const struct manager *manager, const struct config
 }
 
 /* The LUN's product is not known yet, so [device] sections do not apply. */
-void no_path_expect(struct manager *manager, const struct map_record *record)
+void no_path_set_preexisting(struct manager *manager, const struct map_record *record)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	const struct map_no_path no_path = no_path_of(manager, &manager->setup.config->map, record);
@@ -39,7 +39,7 @@ void no_path_expect(struct manager *manager, const struct map_record *record)
 		ops->map_expect(manager->plane, record->stored.wwid, no_path.action, no_path.timeout_ms);
 }
 
-void no_path_spare(struct map *map)
+void no_path_restart_timeout(struct map *map)
 {
 	const struct map_no_path now = no_path_of(map->manager, map->config, map->record);
 	const struct map_table *table = map->published;
@@ -48,9 +48,9 @@ void no_path_spare(struct map *map)
 	if (map->state != MANAGER_MAP_QUEUEING || !table || now.action != PLANE_NO_PATH_TIMEOUT)
 		return;
 	if (table->no_path == PLANE_NO_PATH_QUEUE ||
-	    table->no_path_timeout_ms > now.timeout_ms + map->spared_ms)
-		map->spared_ms = now_us > map->since_us ?
-					 (uint32_t)MIN_OF((now_us - map->since_us) / 1000, SPARED_MAX_MS) :
+	    table->no_path_timeout_ms > now.timeout_ms + map->no_path_extra_ms)
+		map->no_path_extra_ms = now_us > map->since_us ?
+					 (uint32_t)MIN_OF((now_us - map->since_us) / 1000, EXTRA_MAX_MS) :
 					 0;
 }
 

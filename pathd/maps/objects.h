@@ -19,13 +19,13 @@
 
 struct logout_wait;
 struct map;
-struct map_complaints;
+struct map_alerts;
 struct mark;
 struct port_switch;
 struct refusal;
 struct reservation;
 struct task;
-struct wish;
+struct config_object;
 
 /* ---- nexuses ---- */
 
@@ -61,7 +61,7 @@ struct nexus_auth {
 struct check_line {
 	struct list waiting;     /* struct task */
 	unsigned int out;        /* checks whose commands are outstanding */
-	unsigned int narrowed;   /* lowers the limit: +1 for a slow response, -1 for a fast one */
+	unsigned int limit_reduction;   /* lowers the limit: +1 for a slow response, -1 for a fast one */
 	/*
 	 * Consecutive timeouts. They raise the limit, or checking all paths of an unresponsive port
 	 * would take minutes.
@@ -109,15 +109,15 @@ struct nexus {
 	bool ask_again;  /* check all its paths again when ->poll_timer fires */
 	bool mute;       /* LUN 0 returned ILLEGAL REQUEST, so it is not polled for LUN changes */
 	uint32_t asked;  /* ID of the path that was last polled instead of LUN 0 */
-	sd_event_source *listen_timer; /* created on first use */
+	sd_event_source *poll_timer; /* created on first use */
 	bool scanned;        /* a LUN scan has finished on this connection, perhaps with an error */
 	bool listed;         /* a LUN scan has succeeded on this connection */
-	bool only_wanted;    /* manual scan mode: only attached LUNs get paths */
+	bool manual_scan;    /* manual scan mode: only attached LUNs get paths */
 	bool has_old_disks;  /* it was adopted, and has not finished probing since */
 	bool scan_again;
 	enum lun_form lun_form;
 	struct left_out left_out;
-	uint16_t lun_room;   /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
+	uint16_t lun_list_capacity;   /* capacity of the REPORT LUNS buffer in LUNs; grows as needed */
 	uint32_t search_ms;  /* delay of the next scan for a vanished LUN; 0: none has vanished */
 	struct task *scan;   /* the running scan, or NULL */
 	sd_event_source *rescan_timer; /* created on first use */
@@ -187,15 +187,15 @@ struct path {
 	struct task *check;
 	bool on_target;   /* the last REPORT LUNS listed it */
 	/* the last REPORT LUNS omitted it, unlike the previous one on this connection */
-	bool taken_away;
+	bool unmapped_by_target;
 	bool has_disk;    /* the kernel has had a disk for it on this connection */
 	bool in_use;      /* in the active path group */
 	bool unplaced;    /* probed, but in no map; ->last_event has the reason */
 	struct refusal *refusal; /* its problem entry in the status, or NULL */
-	bool mistaken;    /* it was logged that the kernel has a different WWID for it */
+	bool wwid_mismatch_logged;    /* it was logged that the kernel has a different WWID for it */
 	bool released;    /* iSCSI only: not claimed, so its disk was released to the host */
 	bool left_alone;  /* pathd does not use it, and sends it no path checks */
-	struct unit_keys *waiting; /* in manager->waiting_by_unit: for a second path, or its map */
+	struct lun_index_keys *waiting; /* in manager->waiting_by_lun: for a second path, or its map */
 	struct mark *mark; /* running or failed verification, see map-mark.c; or NULL */
 	uint32_t group;   /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
@@ -208,10 +208,10 @@ struct path {
 /**
  * Crash recovery state: whether a killed daemon may have left unacknowledged writes to a map's LUN.
  */
-enum map_recall {
-	MAP_RECALL_NONE,
-	MAP_RECALL_DUE,     /* there may be some, and the map has not been opened since */
-	MAP_RECALL_UNASKED, /* also, a session of that daemon no longer presents the LUN */
+enum map_crash_recovery {
+	MAP_RECOVERY_NONE,
+	MAP_RECOVERY_DUE,     /* there may be some, and the map has not been opened since */
+	MAP_RECOVERY_UNLISTED, /* also, a session of that daemon no longer presents the LUN */
 };
 
 /** The persistent state of a map. The record also exists while the map does not. */
@@ -220,7 +220,7 @@ struct map_record {
 	struct hash_node by_wwid;
 	struct hash_node by_name;
 	struct hash_node by_alias; /* hashed only if it has an alias */
-	struct hash_node by_shown; /* hashed only if its WWID has a suffix; see map-storage.c */
+	struct hash_node by_reported_wwid; /* hashed only if its WWID has a suffix; see map-storage.c */
 	struct store_map stored;
 	struct store_path *paths; /* owned */
 	size_t path_count;
@@ -229,23 +229,23 @@ struct map_record {
 	struct store_map_lun *luns; /* at most one for each target; owned */
 	size_t lun_count;
 	struct map *map; /* the map that uses it now, or NULL */
-	const struct wish *wish; /* its configuration section, not owned; or NULL */
-	bool rewished; /* a reload has changed its settings, and this is not reported yet */
+	const struct config_object *wish; /* its configuration section, not owned; or NULL */
+	bool config_changed; /* a reload has changed its settings, and this is not reported yet */
 	struct dsm_reservation_record reservation; /* intent NEW: none is stored */
 	struct store_fence *fences; /* one for each fenced key; owned */
 	size_t fence_count;
 	bool changing; /* new settings are being written to the state database */
 	bool bound;    /* required by services: awaited at boot, and reported if missing */
-	enum map_recall recall;
+	enum map_crash_recovery recall;
 };
 
 /**
  * A LUN that was attached or detached. It is keyed by target and LUN, and applies to all sessions.
  */
-struct unit_record {
-	struct list node; /* in manager->unit_records */
+struct lun_record {
+	struct list node; /* in manager->lun_records */
 	struct hash_node by_lun;
-	struct store_unit stored;
+	struct store_lun stored;
 	bool is_stored; /* false: in memory only, and lost when the daemon exits */
 	bool suspect;   /* the LUN number may have been reused: check its WWID at the next scan */
 	bool vacant;    /* the target did not present the LUN, and its WWID is unknown */
@@ -256,7 +256,7 @@ struct unit_record {
 
 /** The table that was last published to the data plane. */
 struct map_table {
-	struct plane_unit unit;
+	struct plane_lun unit;
 	const struct policy_ops *policy;
 	enum plane_no_path no_path;
 	uint32_t no_path_timeout_ms;
@@ -272,7 +272,7 @@ struct map_table {
 struct map {
 	struct list node;  /* in manager->maps */
 	struct hash_node by_id;
-	struct unit_keys *keys; /* in manager->maps_by_unit */
+	struct lun_index_keys *keys; /* in manager->maps_by_lun */
 	struct list dirty; /* in manager->dirty_maps, or unlinked */
 	struct list gathered; /* in manager->gathering.maps, or unlinked */
 	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
@@ -288,15 +288,15 @@ struct map {
 	bool detaching; /* a detach is running: a new path must not restore the map */
 	bool removing; /* a removal is pending in the data plane */
 	bool kept;     /* its removal failed; not retried until its users or paths change */
-	bool let_go;   /* the most recently removed path was logged out */
-	bool taken_away; /* the most recently removed path was unmapped by the target */
+	bool last_path_logged_out;   /* the most recently removed path was logged out */
+	bool unmapped_by_target; /* the most recently removed path was unmapped by the target */
 	bool renamed;  /* its name or alias differs from the published one */
 	bool inherited; /* its first size and write protection came from an existing kernel table */
 	bool allow_weak_id;
 	const struct config_map *config; /* options for its product, or &->own_config */
 	struct config_map own_config;    /* those options with the map's own configured timers */
 	struct dsm_path_config path_config;
-	struct dsm_unit unit;
+	struct dsm_lun unit;
 	struct list paths;
 	size_t path_count;
 	size_t in_service; /* paths for which dsm_path_in_service() is true */
@@ -310,20 +310,20 @@ struct map {
 	uint32_t lookalike;
 	struct refusal *second_user; /* status entry: the LUN is used outside the map; or NULL */
 	struct refusal *full;        /* status entry: the client limit is reached; or NULL */
-	uint64_t full_told_ms;       /* time of the last client limit event */
-	struct map_complaints *complaints; /* alerts of its LUN; NULL: none so far */
+	uint64_t client_limit_event_ms;       /* time of the last client limit event */
+	struct map_alerts *complaints; /* alerts of its LUN; NULL: none so far */
 	struct refusal *unprotected; /* status entry: reservations are unavailable; or NULL */
 	enum manager_map_state state;
 	uint64_t since_us;
 	bool starved;
 	bool awaits_drain; /* no path may be enabled; see sessions/write-drain-outage.c */
-	uint32_t spared_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
+	uint32_t no_path_extra_ms; /* added to the no-path timeout; see no_path_restart_timeout() */
 	bool no_queueing; /* set by a command: acts as no-path = fail until the map is removed */
 	bool expired;
 	bool ever_usable;
 	uint32_t clients;
 	uint32_t failovers; /* how often an active path failed and another one took over */
-	struct map_silence silence;
+	struct map_timeout silence;
 	bool looking; /* a refresh of ->clients is pending in the data plane */
 	struct path *marked; /* the path that is being verified against it, or NULL */
 	struct task *port_groups; /* the running REPORT TARGET PORT GROUPS, or NULL */

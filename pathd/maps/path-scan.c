@@ -27,7 +27,7 @@ void path_found(struct nexus *nexus, uint64_t lun)
  * Rescans with exponential backoff after the LUN of a map has vanished. A restarted target may
  * accept logins before all its LUNs are configured, and does not announce them to an idle session.
  */
-static void search(struct nexus *nexus, bool lost, bool found)
+static void schedule_lun_search(struct nexus *nexus, bool lost, bool found)
 {
 	if (nexus->kind != NEXUS_ISCSI)
 		return;
@@ -42,7 +42,7 @@ static void search(struct nexus *nexus, bool lost, bool found)
 }
 
 /* A target lists LUN 0 even if it has no logical units at all. SPC-4, "REPORT LUNS command". */
-static bool is_there(const struct path *path)
+static bool is_present(const struct path *path)
 {
 	return path->lun != 0 || path->dsm.verified || path->dsm.reason != DSM_PATH_REASON_LUN_GONE;
 }
@@ -55,24 +55,24 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 	struct path *after;
 
 	list_for_each(path, &nexus->paths, node) {
-		path->taken_away = path->on_target && nexus->scanned && nexus->kind == NEXUS_ISCSI;
+		path->unmapped_by_target = path->on_target && nexus->scanned && nexus->kind == NEXUS_ISCSI;
 		path->on_target = false;
 	}
 	lun_form_learn(nexus, luns, count);
-	left_out_begin(nexus);
+	skipped_luns_begin(nexus);
 	nexus->left_out.unwanted = 0;
 	for (size_t i = 0; i < count; i++) {
 		path = path_at(nexus, luns[i]);
 		if (path) {
-			path->on_target = is_there(path);
-			path->taken_away &= !path->on_target;
+			path->on_target = is_present(path);
+			path->unmapped_by_target &= !path->on_target;
 			continue;
 		}
-		if (!unit_is_wanted(nexus, luns[i])) {
+		if (!lun_should_have_path(nexus, luns[i])) {
 			nexus->left_out.unwanted++;
 			continue;
 		}
-		if (left_out_look(nexus, luns[i]))
+		if (skipped_luns_recheck(nexus, luns[i]))
 			continue;
 		found |= luns[i] != 0; /* LUN 0 is often just the controller */
 		path_found(nexus, luns[i]);
@@ -85,10 +85,10 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 		lost |= path->map != NULL;
 		path_event(path, &gone);
 	}
-	left_out_end(nexus);
-	units_end_unwanted(nexus);
-	units_suspect_missing(nexus, luns, count);
-	search(nexus, lost, found);
+	skipped_luns_end(nexus);
+	luns_delete_unwanted(nexus);
+	lun_records_set_missing(nexus, luns, count);
+	schedule_lun_search(nexus, lost, found);
 	nexus->scanned = true;
 	nexus->listed = true;
 }

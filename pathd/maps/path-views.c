@@ -27,8 +27,8 @@ static void put_device(struct json_object *out, const struct path *path)
 	const struct manager *manager = path->nexus->manager;
 	char name[32] = "";
 
-	if (manager->setup.plane_ops->unit_device)
-		manager->setup.plane_ops->unit_device(manager->plane, path->nexus->id, path->lun,
+	if (manager->setup.plane_ops->lun_device_name)
+		manager->setup.plane_ops->lun_device_name(manager->plane, path->nexus->id, path->lun,
 						      name);
 	put_text(out, "device", name);
 }
@@ -63,7 +63,7 @@ static const char *role_name(enum policy_role role)
 	return "unset";
 }
 
-static void put_choice(struct json_object *out, const struct path *path)
+static void put_selection(struct json_object *out, const struct path *path)
 {
 	const struct dsm_port *port = &path->dsm.unit.port;
 
@@ -135,11 +135,11 @@ static struct json_object *describe_path(const struct path *path)
 	put_text(out, "interface", path->nexus->interface);
 	put_text(out, "map", map_of(path));
 	put_device(out, path);
-	put_word(out, "state", manager_path_state_name(path_state(path)));
+	put_enum(out, "state", manager_path_state_name(path_state(path)));
 	put_text(out, "reason", reason == DSM_PATH_REASON_NONE ? "" : dsm_path_reason_text(reason));
 	put_flag(out, "usable", path->map && path_in_service(path));
 	put_flag(out, "in_use", path->in_use);
-	put_choice(out, path);
+	put_selection(out, path);
 	put_number(out, "failures", path->failures);
 	put_number(out, "since_us", path->since_us);
 	put_text(out, "last_event", path->last_event);

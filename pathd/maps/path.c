@@ -134,7 +134,7 @@ static void log_change(struct path *path, enum dsm_path_state before)
 	/* Emit no events for the intermediate states, only for the state that they lead to. */
 	if (now == DSM_PATH_PROBING || now == DSM_PATH_VERIFYING)
 		return;
-	events_tell_path(manager->events, replaced ? EVENT_UNIT_REPLACED : EVENT_OF_STATE,
+	events_report_path(manager->events, replaced ? EVENT_LUN_WWID_CHANGED : EVENT_STATE_CHANGE,
 		    &(struct event_subject){
 			    .level = replaced || now == DSM_PATH_FAILED || now == DSM_PATH_MARGINAL ||
 						     (now == DSM_PATH_DOWN && path->nexus->wanted)
@@ -152,19 +152,19 @@ static void log_change(struct path *path, enum dsm_path_state before)
 static void arm_timer(struct path *path)
 {
 	if (path->dsm.has_wake)
-		timer_set_about(path->timer, path->dsm.wake_ms, path->dsm.slack_ms);
+		timer_set_with_slack(path->timer, path->dsm.wake_ms, path->dsm.slack_ms);
 	else
 		timer_stop(path->timer);
 }
 
-void path_retime(struct path *path)
+void path_update_timer(struct path *path)
 {
 	dsm_path_retime(&path->dsm, manager_now_ms(path->nexus->manager));
 	arm_timer(path);
 }
 
 /* Frees a removed path. If another logical unit has replaced its LUN, that one gets a new path. */
-static void end_path(struct path *path)
+static void remove_path(struct path *path)
 {
 	struct nexus *nexus = path->nexus;
 	const uint64_t lun = path->lun;
@@ -174,7 +174,7 @@ static void end_path(struct path *path)
 	path_free(path);
 	/* On other transports, a LUN that is no longer listed has no device left to delete. */
 	if (nexus->wanted && nexus->number != 0 && (replaced || nexus->kind == NEXUS_ISCSI))
-		unit_ended(nexus, lun, replaced);
+		lun_deletion_schedule(nexus, lun, replaced);
 }
 
 /* Executes the actions in the order of their bits. Returns false if the path was freed. */
@@ -197,7 +197,7 @@ static bool perform(struct path *path, uint32_t todo, enum dsm_path_state before
 	if (todo & DSM_PATH_DO_SCAN)
 		task_scan(path->nexus);
 	if (todo & DSM_PATH_DO_END) {
-		end_path(path);
+		remove_path(path);
 		return false;
 	}
 	arm_timer(path);
@@ -207,20 +207,20 @@ static bool perform(struct path *path, uint32_t todo, enum dsm_path_state before
 static bool handle(struct path *path, struct dsm_path_event *event)
 {
 	const enum dsm_path_state before = path->dsm.state;
-	const bool served = dsm_path_in_service(&path->dsm);
+	const bool was_in_service = dsm_path_in_service(&path->dsm);
 	uint32_t todo;
 
 	event->now_ms = manager_now_ms(path->nexus->manager);
 	event->other_usable = path->map ? (unsigned int)map_usable(path->map, path) : 0;
 	todo = dsm_path_handle(&path->dsm, event);
 	if (path->map)
-		path->map->in_service += (size_t)dsm_path_in_service(&path->dsm) - served;
+		path->map->in_service += (size_t)dsm_path_in_service(&path->dsm) - was_in_service;
 	return perform(path, todo, before);
 }
 
-void path_ask(struct path *path)
+void path_check_now(struct path *path)
 {
-	struct dsm_path_event event = { .kind = DSM_PATH_ASK };
+	struct dsm_path_event event = { .kind = DSM_PATH_CHECK_NOW };
 
 	handle(path, &event);
 }
@@ -234,14 +234,14 @@ bool path_event(struct path *path, struct dsm_path_event *event)
 	 * checked.
 	 */
 	if (path->doubts < path->nexus->doubts && !path->check && dsm_path_in_service(&path->dsm))
-		path_ask(path);
+		path_check_now(path);
 	return true;
 }
 
 /*
  * Runs the other due timers of the nexus that have slack, so that their checks are sent together.
  */
-static void tick_others(struct path *path)
+static void tick_due_paths(struct path *path)
 {
 	const uint64_t now_ms = manager_now_ms(path->nexus->manager);
 	struct path *other, *after;
@@ -258,7 +258,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct path *path = owner;
 
 	if (path->dsm.slack_ms > 0)
-		tick_others(path);
+		tick_due_paths(path);
 	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_TICK });
 	return 0;
 }
@@ -299,9 +299,9 @@ void path_free(struct path *path)
 	if (path->check)
 		task_orphan(take(path->check));
 	map_remove_path(path);
-	refusal_end(&path->refusal);
-	unit_index_remove(&path->nexus->manager->waiting_by_unit, &path->waiting);
-	mark_end(path);
+	refusal_clear(&path->refusal);
+	lun_index_remove(&path->nexus->manager->waiting_by_lun, &path->waiting);
+	map_verify_lun_end(path);
 	sd_event_source_disable_unref(path->timer);
 	hash_remove(&path->nexus->paths_by_lun, &path->by_lun);
 	list_remove(&path->in_line);
@@ -334,27 +334,27 @@ static void compare_identity(struct path *path)
 	char text[DSM_WWID_SIZE] = "";
 	char name[32];
 
-	if (!ops->unit_identity || !path->dsm.has_unit) /* being probed again: WWID unknown */
+	if (!ops->lun_udev_serial || !path->dsm.has_unit) /* being probed again: WWID unknown */
 		return;
-	ops->unit_identity(manager->plane, path->nexus->id, path->lun, text);
+	ops->lun_udev_serial(manager->plane, path->nexus->id, path->lun, text);
 	/*
 	 * A LUN has several types of designator, and the kernel may prefer a different type than
 	 * pathd.
 	 */
 	if (text[0] != wwid[0] || strcmp(text, wwid) == 0) {
-		path->mistaken = false;
+		path->wwid_mismatch_logged = false;
 		return;
 	}
-	if (path->mistaken)
+	if (path->wwid_mismatch_logged)
 		return;
-	path->mistaken = true;
+	path->wwid_mismatch_logged = true;
 	path_name(path, name);
-	events_tell(manager->events, EVENT_WWID_MISMATCH,
+	events_report(manager->events, EVENT_WWID_MISMATCH,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "path", name, NULL, NULL },
 		    "the unit says that it is %s, the kernel takes it for %s", wwid, text);
 }
 
-void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *unit, uint32_t events,
+void path_on_probe(struct path *path, uint32_t number, const struct dsm_lun *unit, uint32_t events,
 		   const struct fault *fault)
 {
 	struct nexus *nexus = path->nexus;
@@ -364,7 +364,7 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 	struct dsm_path_event event = { .nexus = number };
 
 	if (fault && !path->map && (fault->code == -ENOTSUP || fault->code == -ENODEV)) {
-		left_out_add(nexus, path->lun, &unit->product, fault);
+		skipped_luns_add(nexus, path->lun, &unit->product, fault);
 		path_free(path);
 		return;
 	}
@@ -385,15 +385,15 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 		path->attributes.source = dsm_alua_state_active(unit->port.state)
 						  ? PATH_PROBED_ACTIVE
 						  : PATH_PROBED_INACTIVE;
-	left_out_remove(nexus, path->lun);
+	skipped_luns_remove(nexus, path->lun);
 	list_remove(&path->probed);
 	list_append(&path->nexus->manager->probed_paths, &path->probed);
 	manager_settle_soon(path->nexus->manager);
 	compare_identity(path);
 	if ((events & DSM_EVENT_RESV_CHECK) && path->map)
 		reservation_suspect(path->map);
-	map_doubt_path(path);
-	if (!path->map && !unit_may_stay(path)) {
+	map_recheck_path_auth(path);
+	if (!path->map && !lun_may_keep_path(path)) {
 		path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
 		return;
 	}
@@ -406,7 +406,7 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
 					was_verified);
 	if ((events & DSM_EVENT_LUNS) && nexus->scanned) {
 		task_scan(nexus);
-		doubt_ask_again(nexus);
+		lun_revalidate_repeat(nexus);
 	}
 }
 
@@ -415,40 +415,40 @@ void path_on_probe(struct path *path, uint32_t number, const struct dsm_unit *un
  * itself, because it must stop I/O immediately. Every session detects a vanished LUN separately,
  * but only the first needs to start the revalidation.
  */
-static bool gives_doubt(const struct path *path, const struct dsm_rule *rule, bool other_unit)
+static bool triggers_revalidation(const struct path *path, const struct dsm_rule *rule, bool different_lun)
 {
-	return other_unit || (rule && (rule->events & DSM_EVENTS_DOUBT) &&
+	return different_lun || (rule && (rule->events & DSM_EVENTS_REVALIDATE) &&
 			      !(rule->events & DSM_EVENT_ATTENTION) &&
 			      path->doubts >= path->nexus->doubts);
 }
 
-void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule, bool other_unit)
+void path_on_check(struct path *path, uint32_t number, const struct dsm_rule *rule, bool different_lun)
 {
 	const struct manager *manager = path->nexus->manager;
 	struct dsm_path_event event = {
 		.kind = DSM_PATH_CHECK_RESULT,
 		.nexus = number,
 		.rule = rule,
-		.other_unit = other_unit,
+		.other_unit = different_lun,
 	};
-	struct dsm_path_event ask = { .kind = DSM_PATH_IDENTITY_HINT, .nexus = number };
+	struct dsm_path_event reprobe = { .kind = DSM_PATH_IDENTITY_HINT, .nexus = number };
 
-	if (gives_doubt(path, rule, other_unit))
-		manager->setup.plane_ops->session_doubt(manager->plane, path->nexus->id);
+	if (triggers_revalidation(path, rule, different_lun))
+		manager->setup.plane_ops->session_revalidate(manager->plane, path->nexus->id);
 	if (!path_event(path, &event))
 		return;
 	/* The reservation that blocked READ CAPACITY may have been released. */
 	if (dsm_path_carries_io(&path->dsm) && !path_knows_size(path))
-		path_event(path, &ask);
+		path_event(path, &reprobe);
 	map_attributes_on_check(path);
-	if (path->map && !rule && !other_unit && map_has_unconfirmed_duplicate(path))
+	if (path->map && !rule && !different_lun && map_has_unconfirmed_duplicate(path))
 		nexus_place_skipped(path->nexus);
 }
 
 bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule, bool failed)
 {
 	struct dsm_path_event event = {
-		.kind = DSM_PATH_VERDICT,
+		.kind = DSM_PATH_IO_RESULT,
 		.nexus = number,
 		.rule = rule,
 		.path_failed = failed,
@@ -457,7 +457,7 @@ bool path_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rul
 	if (rule->events & DSM_EVENT_RESV_CHECK)
 		reservation_on_rule(path, number, rule);
 	if (path->map)
-		map_hear_complaint(path->map, rule);
+		map_alerts_on_rule(path->map, rule);
 	return path_event(path, &event);
 }
 
@@ -483,12 +483,12 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 	const struct map *map;
 
 	if (!path)
-		return fault_because(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
+		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
 	map = path->map;
 	/* If the data plane reports users only asynchronously, assume that there are some. */
 	if (!force && map && map_usable(map, path) == 0 &&
-	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_look)))
-		return fault_because(fault, CAUSE_LAST_PATH, -EBUSY,
+	    (map->clients > 0 || (map->published && manager->setup.plane_ops->map_refresh_clients)))
+		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				     "it is the last usable path of map %s, which %s users",
 				     map->record->stored.name,
 				     map->clients > 0 ? "has" : "may have");
@@ -502,7 +502,7 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	struct dsm_path_event event = { .kind = DSM_PATH_ADMIN_REINSTATE };
 
 	if (!path)
-		return fault_because(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
+		return fault_set_cause(fault, CAUSE_NO_PATH, -ENOENT, "there is no path %u", path_id);
 	path_event(path, &event);
 	return 0;
 }

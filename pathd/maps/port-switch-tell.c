@@ -10,24 +10,24 @@
 static const char *const reasons[] = {
 	[DSM_SWITCH_FAILOVER] = "no path was left in an active one",
 	[DSM_SWITCH_FAILBACK] = "the preferred one is back",
-	[DSM_SWITCH_ORDER] = "by command",
+	[DSM_SWITCH_MANUAL] = "by command",
 };
 
 static void emit(struct map *map, enum event event, enum manager_event_level level, const char *text)
 {
-	events_tell(map->manager->events, event,
+	events_report(map->manager->events, event,
 		    &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL }, "%s",
 		    text);
 }
 
-static void end_order(struct port_switch *port_switch, const struct fault *fault)
+static void complete_request(struct port_switch *port_switch, const struct fault *fault)
 {
 	if (fault)
 		command_fail(port_switch->order, fault);
 	command_release(take(port_switch->order));
 }
 
-static void tell_switched(struct map *map)
+static void report_switched(struct map *map)
 {
 	const struct dsm_switch_attempt *attempt = &map->port_switch->machine.attempt;
 	char text[100];
@@ -35,11 +35,11 @@ static void tell_switched(struct map *map)
 	snprintf(text, sizeof(text), "switched to port group %u: %s", attempt->group_id,
 		 reasons[attempt->reason]);
 	emit(map, EVENT_PORT_GROUP_SWITCHED, MANAGER_EVENT_NOTICE, text);
-	if (attempt->reason == DSM_SWITCH_ORDER)
-		end_order(map->port_switch, NULL);
+	if (attempt->reason == DSM_SWITCH_MANUAL)
+		complete_request(map->port_switch, NULL);
 }
 
-static void tell_failed(struct map *map)
+static void report_failed(struct map *map)
 {
 	struct port_switch *port_switch = map->port_switch;
 	const struct dsm_switch_attempt *attempt = &port_switch->machine.attempt;
@@ -47,61 +47,61 @@ static void tell_failed(struct map *map)
 
 	fault_set(&fault, -EREMOTEIO, "cannot switch to port group %u: %s%s", attempt->group_id,
 		  port_switch->answer,
-		  attempt->answer == DSM_SWITCH_ANSWER_NONE ? "; the unit may do it all the same" : "");
-	if (attempt->reason == DSM_SWITCH_ORDER)
-		end_order(port_switch, &fault);
+		  attempt->answer == DSM_SWITCH_RESULT_UNKNOWN ? "; the unit may do it all the same" : "");
+	if (attempt->reason == DSM_SWITCH_MANUAL)
+		complete_request(port_switch, &fault);
 	else if (attempt->failures == 1) /* it is retried, so log only the first failure */
 		emit(map, EVENT_PORT_GROUP_SWITCH_FAILED, MANAGER_EVENT_WARNING, fault.text);
 	if (attempt->reason == DSM_SWITCH_FAILOVER)
-		refusal_keep(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
+		refusal_set(map->manager, &port_switch->refusal, EVENT_PORT_GROUP_SWITCH_FAILED,
 			     "map", map->record->stored.name, fault.text,
 			     "pathd asks again; bring back a path to the active group, or have the "
 			     "storage move the unit");
 }
 
-static void tell_yielded(struct map *map)
+static void report_yielded(struct map *map)
 {
 	static const char why[] = "its unit is switched away again and again: another host needs it in "
 				  "a port group that this one has no path to, and keeps it now";
 
 	emit(map, EVENT_PORT_GROUP_CONTENDED, MANAGER_EVENT_ERROR, why);
-	refusal_keep(map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
+	refusal_set(map->manager, &map->port_switch->refusal, EVENT_PORT_GROUP_CONTENDED, "map",
 		     map->record->stored.name, why,
 		     "give all hosts paths to the same port groups; `pathctl map switch` takes the unit");
 }
 
-static void tell_given_up(struct map *map)
+static void report_abandoned(struct map *map)
 {
 	struct fault fault = { 0 };
 
 	fault_set(&fault, -EAGAIN,
 		  "port group %u was not asked for: its paths went, or for a minute the unit was in "
 		  "transition, had lost writes or did not answer",
-		  map->port_switch->machine.order_group);
-	end_order(map->port_switch, &fault);
+		  map->port_switch->machine.requested_group);
+	complete_request(map->port_switch, &fault);
 }
 
-void port_switch_tell(struct map *map, uint32_t todo)
+void port_switch_report(struct map *map, uint32_t todo)
 {
 	struct port_switch *port_switch = map->port_switch;
 	const struct dsm_switch *machine = &port_switch->machine;
 
-	if (!machine->past.in_need || !map->config->alua_switch || map->hidden ||
+	if (!machine->past.no_active_path || !map->config->alua_switch || map->hidden ||
 	    (port_switch->yielded && !machine->yields))
-		refusal_end(&port_switch->refusal);
+		refusal_clear(&port_switch->refusal);
 	if (machine->yields && !port_switch->yielded)
-		tell_yielded(map);
+		report_yielded(map);
 	port_switch->yielded = machine->yields;
 	if (todo & DSM_SWITCH_DO_SWITCHED)
-		tell_switched(map);
+		report_switched(map);
 	if (todo & DSM_SWITCH_DO_FAILED)
-		tell_failed(map);
-	if (todo & DSM_SWITCH_DO_GIVE_UP)
-		tell_given_up(map);
+		report_failed(map);
+	if (todo & DSM_SWITCH_DO_ABANDON)
+		report_abandoned(map);
 	if (todo & DSM_SWITCH_DO_UNNEEDED) {
-		command_part_as_it_was(port_switch->order, map->record->stored.name,
+		command_part_unchanged(port_switch->order, map->record->stored.name,
 				       "that port group is optimized already");
-		end_order(port_switch, NULL);
+		complete_request(port_switch, NULL);
 	}
 }
 
@@ -114,24 +114,24 @@ void port_switch_tell(struct map *map, uint32_t todo)
 static const struct dsm_switch_path *choose(const struct map *map, const struct dsm_switch_path *paths,
 					    size_t count, const uint32_t *path_id)
 {
-	const struct dsm_switch_path *home = path_id ? NULL : dsm_switch_home(paths, count);
-	const bool in_need = map_usable(map, NULL) == 0;
+	const struct dsm_switch_path *preferred_path = path_id ? NULL : dsm_switch_preferred(paths, count);
+	const bool no_active_path = map_usable(map, NULL) == 0;
 
-	if (home && (home->reach == DSM_SWITCH_READY || !in_need))
-		return home;
+	if (preferred_path && (preferred_path->reach == DSM_SWITCH_READY || !no_active_path))
+		return preferred_path;
 	for (size_t i = 0; i < count; i++)
 		if (path_id ? paths[i].id == *path_id
-			    : in_need && paths[i].reach == DSM_SWITCH_READY &&
+			    : no_active_path && paths[i].reach == DSM_SWITCH_READY &&
 				      paths[i].state == DSM_ALUA_STANDBY)
 			return &paths[i];
-	return home;
+	return preferred_path;
 }
 
 static int check_map(const struct map *map, struct fault *fault)
 {
 	const char *name = map->record->stored.name;
 	enum dsm_reservation_state state;
-	const char *obstacle = reservation_obstacle(map, &state);
+	const char *obstacle = reservation_why_denied(map, &state);
 
 	if (!map->port_switch)
 		return fault_set(fault, -EOPNOTSUPP,
@@ -153,7 +153,7 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 	int code;
 
 	if (!map)
-		return fault_because(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
+		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s", name);
 	code = check_map(map, fault);
 	if (code < 0)
 		return code;
@@ -170,7 +170,7 @@ int manager_map_switch(struct manager *manager, const char *name, const uint32_t
 	code = command_new(manager, reply, &map->port_switch->order, fault);
 	if (code < 0)
 		return code;
-	dsm_switch_order(&map->port_switch->machine, path->group_id, manager_now_ms(manager));
+	dsm_switch_request(&map->port_switch->machine, path->group_id, manager_now_ms(manager));
 	map_touch(map);
 	return 0;
 }

@@ -19,24 +19,24 @@
 
 /* ---- input of the state machine ---- */
 
-static enum dsm_switch_reach reach_of(const struct path *path)
+static enum dsm_switch_readiness readiness_of(const struct path *path)
 {
 	const struct dsm_path *dsm = &path->dsm;
 	const struct map *map = path->map;
 
 	if (!path->nexus->wanted || path->nexus->number == 0 || path->nexus->number != dsm->nexus ||
 	    path->left_alone || dsm->not_owner)
-		return DSM_SWITCH_AWAY;
+		return DSM_SWITCH_UNUSABLE;
 	if (dsm->state == DSM_PATH_PROBING && dsm->reason != DSM_PATH_REASON_PROBE_FAILED &&
 	    dsm->reason != DSM_PATH_REASON_LUN_GONE)
-		return DSM_SWITCH_COMING;
+		return DSM_SWITCH_PENDING;
 	if (!dsm->verified ||
 	    !(dsm_path_in_service(dsm) || dsm->state == DSM_PATH_MARGINAL ||
 	      dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION ||
 	      dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE))
-		return DSM_SWITCH_AWAY;
+		return DSM_SWITCH_UNUSABLE;
 	/* A node that is fenced, or has not joined, has no registered path and so cannot switch. */
-	return !map->reservation || path->registered ? DSM_SWITCH_READY : DSM_SWITCH_COMING;
+	return !map->reservation || path->registered ? DSM_SWITCH_READY : DSM_SWITCH_PENDING;
 }
 
 size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POLICY_PATHS_MAX])
@@ -53,7 +53,7 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 			.id = path->id,
 			.group_id = port->group_id,
 			.state = port->state,
-			.reach = reach_of(path),
+			.reach = readiness_of(path),
 			.marginal = path->dsm.state == DSM_PATH_MARGINAL,
 			.wanted = path->setting.preferred || path->setting.role == POLICY_ROLE_PRIMARY,
 			.preferred = port->preferred,
@@ -67,22 +67,22 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
  * switch uses a path that is out of service, and no other code revalidates such a path. The path is
  * trusted once its probe has finished.
  */
-static bool is_doubted_way(const struct path *path)
+static bool is_unverified_switch_path(const struct path *path)
 {
 	const struct dsm_switch *machine = &path->map->port_switch->machine;
 
-	return machine->ordered && path->dsm.unit.port.group_id == machine->order_group &&
-	       !dsm_path_in_service(&path->dsm) && reach_of(path) == DSM_SWITCH_READY &&
+	return machine->ordered && path->dsm.unit.port.group_id == machine->requested_group &&
+	       !dsm_path_in_service(&path->dsm) && readiness_of(path) == DSM_SWITCH_READY &&
 	       (path->doubts < path->nexus->doubts || path->dsm.probe_out);
 }
 
-static void ask_doubted_ways(struct map *map)
+static void verify_switch_paths(struct map *map)
 {
 	struct path *path;
 	struct path *after;
 
 	list_for_each_safe(path, after, &map->paths, in_map)
-		if (is_doubted_way(path) && !path->dsm.probe_out)
+		if (is_unverified_switch_path(path) && !path->dsm.probe_out)
 			path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_IDENTITY_HINT,
 								   .nexus = path->nexus->number });
 }
@@ -92,15 +92,15 @@ static void ask_doubted_ways(struct map *map)
  * standby group, so the old group stays active until the drain has finished. A switch also waits
  * while the WWID or this node's key is being verified.
  */
-static bool is_held(const struct map *map)
+static bool must_wait(const struct map *map)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
 		if ((dsm_path_in_service(&path->dsm) && path->doubts < path->nexus->doubts) ||
-		    is_doubted_way(path))
+		    is_unverified_switch_path(path))
 			return true;
-	return map->port_switch->writes_lost || reservation_checks(map);
+	return map->port_switch->has_unacked_writes || reservation_is_checking(map);
 }
 
 /* pathd does not switch automatically for a map that it does not use. */
@@ -114,9 +114,9 @@ bool port_switch_is_automatic(const struct map *map)
 	return map->port_switch && map->config->alua_switch;
 }
 
-bool port_switch_is_hopeful(const struct map *map)
+bool port_switch_may_provide_path(const struct map *map)
 {
-	return map->port_switch && map->port_switch->machine.hopeful;
+	return map->port_switch && map->port_switch->machine.may_provide_path;
 }
 
 void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups, size_t count)
@@ -130,7 +130,7 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 		task_port_groups(map);
 		return;
 	}
-	port_switch->look = (struct dsm_switch_look){ 0 };
+	port_switch->look = (struct dsm_switch_report){ 0 };
 	for (size_t i = 0; i < count; i++) {
 		port_switch->look.active |= dsm_alua_state_active(groups[i].state);
 		port_switch->look.transition |= groups[i].state == DSM_ALUA_TRANSITIONING;
@@ -141,21 +141,21 @@ void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups
 
 /* ---- SET TARGET PORT GROUPS ---- */
 
-static enum dsm_switch_answer answer_of(const struct plane_result *result,
+static enum dsm_switch_result classify_result(const struct plane_result *result,
 					const struct dsm_outcome *outcome)
 {
 	if (result->outcome == PLANE_OUTCOME_NOT_SENT)
-		return DSM_SWITCH_ANSWER_REFUSED;
-	if (result->outcome != PLANE_OUTCOME_ANSWERED)
-		return DSM_SWITCH_ANSWER_NONE;
+		return DSM_SWITCH_RESULT_REFUSED;
+	if (result->outcome != PLANE_OUTCOME_RESPONSE)
+		return DSM_SWITCH_RESULT_UNKNOWN;
 	if (result->status == SCSI_GOOD)
-		return DSM_SWITCH_ANSWER_GOOD;
+		return DSM_SWITCH_RESULT_GOOD;
 	return outcome->sense.valid && outcome->sense.key == SCSI_KEY_UNIT_ATTENTION
-		       ? DSM_SWITCH_ANSWER_ATTENTION
-		       : DSM_SWITCH_ANSWER_REFUSED;
+		       ? DSM_SWITCH_RESULT_ATTENTION
+		       : DSM_SWITCH_RESULT_REFUSED;
 }
 
-static void note_answer(struct port_switch *port_switch, const struct dsm_outcome *outcome)
+static void save_result_text(struct port_switch *port_switch, const struct dsm_outcome *outcome)
 {
 	const char *text = dsm_classify(outcome)->name;
 
@@ -171,31 +171,31 @@ static void note_answer(struct port_switch *port_switch, const struct dsm_outcom
 	snprintf(port_switch->answer, sizeof(port_switch->answer), "%s", text);
 }
 
-static void on_answer(struct task *task, const struct plane_result *result)
+static void on_response(struct task *task, const struct plane_result *result)
 {
 	struct map *map = task->owner;
 	struct port_switch *port_switch = map->port_switch;
 	struct path *path = map_path(map, port_switch->machine.attempt.path_id);
 	const uint32_t number = task->number;
-	enum dsm_switch_answer answer;
+	enum dsm_switch_result answer;
 	struct dsm_outcome outcome;
 
 	task_read_outcome(result, &outcome);
 	task_free(take(port_switch->task));
-	answer = answer_of(result, &outcome);
-	note_answer(port_switch, &outcome);
-	dsm_switch_answered(&port_switch->machine, answer, manager_now_ms(map->manager));
+	answer = classify_result(result, &outcome);
+	save_result_text(port_switch, &outcome);
+	dsm_switch_completed(&port_switch->machine, answer, manager_now_ms(map->manager));
 	/* A report that is in flight, or has just arrived, may predate this switch. */
 	port_switch->looked = false;
 	port_switch->stale = map->port_groups != NULL;
 	map_touch(map);
-	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_RESERVATION_CONFLICT)
+	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_RESERVATION_CONFLICT)
 		reservation_suspect(map);
-	else if (answer == DSM_SWITCH_ANSWER_ATTENTION && path) /* it is reported only once */
+	else if (answer == DSM_SWITCH_RESULT_ATTENTION && path) /* it is reported only once */
 		path_on_rule(path, number, dsm_classify(&outcome), false);
 }
 
-static const struct task_ops switch_ops = { .data_bytes = SCSI_STPG_BYTES, .step = on_answer };
+static const struct task_ops switch_ops = { .data_bytes = SCSI_STPG_BYTES, .step = on_response };
 
 static void send_command(struct map *map)
 {
@@ -208,7 +208,7 @@ static void send_command(struct map *map)
 
 	if (!task) {
 		snprintf(port_switch->answer, sizeof(port_switch->answer), "no memory for a command");
-		dsm_switch_answered(&port_switch->machine, DSM_SWITCH_ANSWER_REFUSED,
+		dsm_switch_completed(&port_switch->machine, DSM_SWITCH_RESULT_REFUSED,
 				    manager_now_ms(map->manager));
 		map_touch(map);
 		return;
@@ -258,14 +258,14 @@ static uint32_t step(struct map *map)
 		.awaited = !map->ever_usable && map_usable(map, NULL) == 0 &&
 			   (map->manager->adoption.running ||
 			    map_record_is_awaited(map->manager, map->record)),
-		.held = is_held(map),
+		.held = must_wait(map),
 	};
 
 	port_switch->looked = false;
 	return dsm_switch_step(&port_switch->machine, &view);
 }
 
-void port_switch_follow(struct map *map)
+void port_switch_reconcile(struct map *map)
 {
 	uint32_t todo;
 
@@ -273,10 +273,10 @@ void port_switch_follow(struct map *map)
 		map->port_switch = calloc(1, sizeof(*map->port_switch));
 	if (!map->port_switch)
 		return;
-	ask_doubted_ways(map);
+	verify_switch_paths(map);
 	todo = step(map);
-	port_switch_tell(map, todo);
-	if ((todo & DSM_SWITCH_DO_LOOK) && !map->port_groups)
+	port_switch_report(map, todo);
+	if ((todo & DSM_SWITCH_DO_REPORT) && !map->port_groups)
 		task_port_groups(map);
 	if (todo & DSM_SWITCH_DO_SEND)
 		send_command(map);
@@ -289,7 +289,7 @@ void port_switch_rename(struct map *map)
 		refusal_rename(map->port_switch->refusal, "map", map->record->stored.name);
 }
 
-void port_switch_end(struct map *map)
+void port_switch_free(struct map *map)
 {
 	cleanup(freep) struct port_switch *port_switch = take(map->port_switch);
 	struct fault fault = { 0 };
@@ -301,6 +301,6 @@ void port_switch_end(struct map *map)
 	fault_set(&fault, -ENODEV, "map %s has ended", map->record->stored.name);
 	command_fail(port_switch->order, &fault);
 	command_release(port_switch->order);
-	refusal_end(&port_switch->refusal);
+	refusal_clear(&port_switch->refusal);
 	sd_event_source_disable_unref(port_switch->timer);
 }

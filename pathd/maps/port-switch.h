@@ -14,25 +14,25 @@ struct port_switch {
 	sd_event_source *timer; /* created on first use */
 	struct task *task;      /* the running SET TARGET PORT GROUPS, or NULL */
 	struct command *order;  /* the pending `map switch` command, or NULL */
-	struct dsm_switch_look look;
+	struct dsm_switch_report look;
 	bool looked;      /* ->look was updated since the last step */
 	bool stale;       /* the running REPORT TARGET PORT GROUPS predates the last switch */
-	bool writes_lost; /* a write drain is pending; set before map_reconcile() */
+	bool has_unacked_writes; /* a write drain is pending; set before map_reconcile() */
 	bool yielded;     /* it was logged that this host yields to another one */
 	struct refusal *refusal; /* status entry: why the map has no path; or NULL */
 	char answer[96];         /* human-readable result of the last command */
 };
 
 /** Runs the state machine. Call from map_reconcile(), before the table is built. */
-void port_switch_follow(struct map *map);
+void port_switch_reconcile(struct map *map);
 /** Handles a REPORT TARGET PORT GROUPS result. Call after it has been applied to the paths. */
 void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups, size_t count);
 /** Returns whether pathd switches port groups automatically. If so, standby groups get no I/O. */
 bool port_switch_is_automatic(const struct map *map);
 /** Returns whether a switch could give the map a usable path. */
-bool port_switch_is_hopeful(const struct map *map);
+bool port_switch_may_provide_path(const struct map *map);
 void port_switch_rename(struct map *map);
-void port_switch_end(struct map *map);
+void port_switch_free(struct map *map);
 
 /** Fills @paths with the map's paths that are in a port group, and returns their number. */
 size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POLICY_PATHS_MAX]);
@@ -41,4 +41,4 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 /**
  * Emits events, updates the status and completes a pending command. @todo: actions of the last step
  */
-void port_switch_tell(struct map *map, uint32_t todo);
+void port_switch_report(struct map *map, uint32_t todo);

@@ -24,7 +24,7 @@ void refusal_rename(struct refusal *refusal, const char *noun, const char *name)
 		snprintf(refusal->object, sizeof(refusal->object), "%s %s", noun, name);
 }
 
-void refusal_keep(struct manager *manager, struct refusal **refusal, enum event event,
+void refusal_set(struct manager *manager, struct refusal **refusal, enum event event,
 		  const char *noun, const char *name, const char *reason, const char *hint)
 {
 	if (!*refusal) {
@@ -40,7 +40,7 @@ void refusal_keep(struct manager *manager, struct refusal **refusal, enum event 
 	(*refusal)->event = event;
 }
 
-void refusal_end(struct refusal **refusal)
+void refusal_clear(struct refusal **refusal)
 {
 	if (*refusal)
 		list_remove(&(*refusal)->node);

@@ -7,7 +7,7 @@
 #include "pathd/cause.h"
 #include "reservation.h"
 
-bool reservation_is_fence(const struct dsm_reservation_order *order)
+bool reservation_is_fence(const struct dsm_reservation_request *order)
 {
 	return order->verb == DSM_RESERVATION_FENCE || order->verb == DSM_RESERVATION_PREEMPT;
 }
@@ -16,7 +16,7 @@ bool reservation_is_arbiter(const struct map *map)
 {
 	const char *arbiter = map->manager->setup.config->reservation.arbiter;
 
-	return *arbiter && map_record_is_meant(map->manager, map->record, arbiter);
+	return *arbiter && map_record_has_cluster_wwid(map->manager, map->record, arbiter);
 }
 
 /* ---- tests on one LUN ---- */
@@ -29,8 +29,8 @@ bool reservation_has_key(const struct reservation *reservation, uint64_t key)
 	return false;
 }
 
-bool reservation_is_apart(const struct reservation *reservation,
-			  const struct dsm_reservation_order *order)
+bool reservation_is_exempt(const struct reservation *reservation,
+			  const struct dsm_reservation_request *order)
 {
 	enum dsm_reservation_intent intent;
 	struct dsm_reservation_view view;
@@ -41,15 +41,15 @@ bool reservation_is_apart(const struct reservation *reservation,
 	 * A forced join replaces a host on all its LUNs. reservation_must_be_named() protects
 	 * foreign LUNs.
 	 */
-	if (intent == DSM_RESERVATION_TWIN && order->verb == DSM_RESERVATION_JOIN && order->force)
+	if (intent == DSM_RESERVATION_DUPLICATE_ID && order->verb == DSM_RESERVATION_JOIN && order->force)
 		return false;
-	if (intent == DSM_RESERVATION_FOREIGN || intent == DSM_RESERVATION_TWIN)
+	if (intent == DSM_RESERVATION_FOREIGN || intent == DSM_RESERVATION_DUPLICATE_ID)
 		return order->verb != DSM_RESERVATION_VERIFY;
 	if (!reservation_is_fence(order))
 		return false;
 	switch (view.state) {
 	case DSM_RESERVATION_STATE_FOREIGN:
-	case DSM_RESERVATION_STATE_TWIN:
+	case DSM_RESERVATION_STATE_DUPLICATE_ID:
 		return true;
 	case DSM_RESERVATION_STATE_LEFT:
 		if (intent != DSM_RESERVATION_FENCED)
@@ -73,7 +73,7 @@ bool reservation_is_apart(const struct reservation *reservation,
 }
 
 bool reservation_must_be_named(const struct reservation *reservation,
-			       const struct dsm_reservation_order *order)
+			       const struct dsm_reservation_request *order)
 {
 	const uint64_t own = reservation->config.key;
 	struct dsm_reservation_view view;
@@ -84,7 +84,7 @@ bool reservation_must_be_named(const struct reservation *reservation,
 	dsm_reservation_view(reservation->unit, &view);
 	for (size_t i = 0; i < reservation->key_count; i++)
 		if (reservation_key_owner(reservation->keys[i].key, own) >= RESERVATION_KEY_FOREIGN &&
-		    !reservation_key_is_mark(reservation->keys[i].key))
+		    !reservation_key_is_probe(reservation->keys[i].key))
 			return true;
 	return !view.keys_known;
 }
@@ -92,54 +92,54 @@ bool reservation_must_be_named(const struct reservation *reservation,
 /* ---- selecting maps ---- */
 
 /* Sorts the arbiter first, then by WWID, so that the order is the same on all nodes. */
-static int by_turn(const void *a, const void *b)
+static int compare_fence_order(const void *a, const void *b)
 {
 	const struct map *const *first = a;
 	const struct map *const *second = b;
 	const int order = reservation_is_arbiter(*second) - reservation_is_arbiter(*first);
 
-	return order != 0 ? order : map_compare_units(*first, *second);
+	return order != 0 ? order : map_compare_luns(*first, *second);
 }
 
 /* A reservation that is no longer configured accepts only LEAVE. */
-static bool can_take(const struct map *map, const struct dsm_reservation_order *order)
+static bool accepts_request(const struct map *map, const struct dsm_reservation_request *order)
 {
 	return map->reservation &&
 	       (!map->reservation->ends || order->verb == DSM_RESERVATION_LEAVE);
 }
 
-static int choose_one(struct manager *manager, const struct manager_reservation_order *order,
+static int choose_one(struct manager *manager, const struct manager_reservation_request *order,
 		      struct map **out, struct fault *fault)
 {
 	struct map *map = map_find(manager, order->map);
 	const char *missing;
 
 	if (!map)
-		return fault_because(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
+		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
 				     order->map);
-	missing = reservation_missing(map);
-	if (!can_take(map, &order->order))
-		return fault_because(fault, CAUSE_NO_RESERVATIONS, -EOPNOTSUPP,
+	missing = reservation_why_unavailable(map);
+	if (!accepts_request(map, &order->order))
+		return fault_set_cause(fault, CAUSE_NO_RESERVATIONS, -EOPNOTSUPP,
 				     "it is not protected%s%s", missing ? ": " : "",
 				     missing ? missing : "");
 	*out = map;
 	return reservation_may_begin(map->reservation, fault);
 }
 
-static size_t choose_all(struct manager *manager, const struct manager_reservation_order *order,
+static size_t choose_all(struct manager *manager, const struct manager_reservation_request *order,
 			 struct map **out)
 {
 	struct map *map;
 	size_t count = 0;
 
 	list_for_each(map, &manager->maps, node)
-		if (can_take(map, &order->order))
+		if (accepts_request(map, &order->order))
 			out[count++] = map;
-	qsort(out, count, sizeof(struct map *), by_turn);
+	qsort(out, count, sizeof(struct map *), compare_fence_order);
 	return count;
 }
 
-int reservation_choose(struct manager *manager, const struct manager_reservation_order *order,
+int reservation_choose(struct manager *manager, const struct manager_reservation_request *order,
 		       struct map ***out, size_t *count, struct fault *fault)
 {
 	struct map *map;

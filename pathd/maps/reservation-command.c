@@ -10,7 +10,7 @@
 static void not_sent(struct reservation *reservation)
 {
 	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_ANSWER,
+		.kind = DSM_RESERVATION_RESPONSE,
 		.outcome.transport = DSM_TRANSPORT_NO_MEMORY,
 	};
 
@@ -37,7 +37,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 {
 	struct reservation *reservation = task->owner;
 	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_ANSWER,
+		.kind = DSM_RESERVATION_RESPONSE,
 		.data = task->room->data,
 		.data_length = task->command.data_out ? 0 : result->transferred,
 	};

@@ -16,7 +16,7 @@
 #include "reservation.h"
 #include "manager/timer.h"
 
-#define CATCH_UP_LOOKS 3 /* key check intervals to wait after a failed attempt */
+#define RETRY_INTERVALS 3 /* key check intervals to wait after a failed attempt */
 
 /* ---- storing fences ---- */
 
@@ -54,7 +54,7 @@ int map_record_add_fence(struct map_record *record, const struct store_fence *st
 }
 
 /* Saves @fence in memory and in the state database. @done: as for manager_store() */
-static int keep(struct manager *manager, struct map_record *record, const struct store_fence *fence,
+static int save_fence(struct manager *manager, struct map_record *record, const struct store_fence *fence,
 		store_done_fn done, void *owner, struct fault *fault)
 {
 	struct store_change put = { .kind = STORE_PUT_FENCE, .fence = *fence };
@@ -80,47 +80,47 @@ static void copy_keys(const struct reservation *reservation, struct store_keys *
 	}
 }
 
-static void give_up(struct manager *manager, struct map_record *record,
-		    const struct store_fence *open, const char *why)
+static void cancel_fence(struct manager *manager, struct map_record *record,
+		    const struct store_fence *pending, const char *why)
 {
-	struct store_fence fence = *open;
+	struct store_fence fence = *pending;
 
-	fence.state = STORE_FENCE_GIVEN_UP;
+	fence.state = STORE_FENCE_CANCELLED;
 	fence.ended_us = wall_clock_us();
 	snprintf(fence.result, sizeof(fence.result), "%s", why);
-	keep(manager, record, &fence, NULL, NULL, NULL);
+	save_fence(manager, record, &fence, NULL, NULL, NULL);
 	if (record->map && record->map->reservation)
-		reservation_follow_gate(record->map->reservation);
+		reservation_update_paths(record->map->reservation);
 }
 
-static void tell_given_up(struct manager *manager, const struct map_record *record, uint64_t victim,
+static void log_cancelled_fence(struct manager *manager, const struct map_record *record, uint64_t victim,
 			  const char *why)
 {
-	char whose[32];
+	char owner_text[32];
 
-	reservation_key_describe(victim, manager->node.key, whose, sizeof(whose));
+	reservation_key_describe(victim, manager->node.key, owner_text, sizeof(owner_text));
 	events_emit(manager->events,
 		    &(struct event_subject){ .level = MANAGER_EVENT_WARNING,
 					     .noun = "reservation",
 					     .object = record->stored.name },
-		    "the open fence of %s is %s", whose, why);
+		    "the open fence of %s is %s", owner_text, why);
 }
 
 /* Cancels the pending fences of the same key that were requested no later than @done. */
-static void end_open_fences_of(struct manager *manager, const struct store_fence *done)
+static void cancel_pending_fences_of(struct manager *manager, const struct store_fence *done)
 {
 	static const char why[] = "over: it was let in again on another unit";
 	const uint64_t victim = done->victim;
-	const uint64_t ordered_us = done->ordered_us;
+	const uint64_t requested_us = done->requested_us;
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
-		const struct store_fence *open = find(record, victim);
+		const struct store_fence *pending = find(record, victim);
 
-		if (!open || open->state != STORE_FENCE_OPEN || open->ordered_us > ordered_us)
+		if (!pending || pending->state != STORE_FENCE_PENDING || pending->requested_us > requested_us)
 			continue;
-		give_up(manager, record, open, why);
-		tell_given_up(manager, record, victim, why);
+		cancel_fence(manager, record, pending, why);
+		log_cancelled_fence(manager, record, victim, why);
 	}
 }
 
@@ -129,15 +129,15 @@ static void end_open_fences_of(struct manager *manager, const struct store_fence
  * single registration does not show that: it may have been in flight during the preempt, and will
  * be undone.
  */
-static void end_open_fences(const struct reservation *reservation)
+static void cancel_obsolete_fences(const struct reservation *reservation)
 {
 	for (size_t i = 0; i < reservation->key_count && !reservation->run; i++) {
 		const struct manager_reservation_key *key = &reservation->keys[i];
 		const struct store_fence *last = find(reservation->map->record, key->key);
 
 		if (key->registrations > 1 && last && last->met &&
-		    (last->state == STORE_FENCE_DONE || last->state == STORE_FENCE_OVER))
-			end_open_fences_of(reservation->map->manager, last);
+		    (last->state == STORE_FENCE_DONE || last->state == STORE_FENCE_LIFTED))
+			cancel_pending_fences_of(reservation->map->manager, last);
 	}
 }
 
@@ -145,7 +145,7 @@ static void end_open_fences(const struct reservation *reservation)
  * Marks the fences of nodes that have registered again as lifted. Such a node may later leave
  * voluntarily, and the old fence then no longer shows that it uses the LUN.
  */
-static void end_fences(struct reservation *reservation)
+static void lift_fences(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
 
@@ -156,22 +156,22 @@ static void end_fences(struct reservation *reservation)
 		if (!last || last->state != STORE_FENCE_DONE)
 			continue;
 		fence = *last;
-		fence.state = STORE_FENCE_OVER;
-		keep(map->manager, map->record, &fence, NULL, NULL, NULL);
+		fence.state = STORE_FENCE_LIFTED;
+		save_fence(map->manager, map->record, &fence, NULL, NULL, NULL);
 	}
 }
 
 void reservation_note_keys(struct reservation *reservation)
 {
-	end_open_fences(reservation);
-	end_fences(reservation);
+	cancel_obsolete_fences(reservation);
+	lift_fences(reservation);
 	if (reservation->noted)
 		return;
 	reservation->noted = true;
 	copy_keys(reservation, &reservation->before);
 }
 
-void reservation_certify(struct reservation *reservation, const struct reservation_fence *done,
+void reservation_store_fence(struct reservation *reservation, const struct reservation_fence *done,
 			 const char *text)
 {
 	const struct store_fence *last = find(reservation->map->record, done->victim);
@@ -179,9 +179,9 @@ void reservation_certify(struct reservation *reservation, const struct reservati
 		.victim = done->victim,
 		.state = STORE_FENCE_DONE,
 		.met = dsm_reservation_won(reservation->unit),
-		.ordered_us = done->ordered_us,
+		.requested_us = done->requested_us,
 		.ended_us = wall_clock_us(),
-		.ending = dsm_reservation_ending(reservation->unit),
+		.ending = dsm_reservation_abort_method(reservation->unit),
 		.before = reservation->before,
 	};
 
@@ -190,7 +190,7 @@ void reservation_certify(struct reservation *reservation, const struct reservati
 	copy_keys(reservation, &fence.after);
 	snprintf(fence.who, sizeof(fence.who), "%s", done->who);
 	snprintf(fence.result, sizeof(fence.result), "%s", text);
-	keep(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
+	save_fence(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
 }
 
 bool reservation_has_fenced(const struct map_record *record, uint64_t victim)
@@ -202,53 +202,53 @@ bool reservation_has_fenced(const struct map_record *record, uint64_t victim)
 
 /* ---- pending fences ---- */
 
-bool map_record_may_be_missing(const struct manager *manager, const struct map_record *record)
+bool map_record_is_optional(const struct manager *manager, const struct map_record *record)
 {
 	const char *wwid = record->stored.wwid;
 
-	if (config_may_be_missing(manager->setup.config, wwid) &&
-	    map_record_is_meant(manager, record, wwid))
+	if (config_optional_for_fence(manager->setup.config, wwid) &&
+	    map_record_has_cluster_wwid(manager, record, wwid))
 		return true;
 	for (size_t i = 0; i < record->target_count; i++)
-		if (!config_may_be_missing(manager->setup.config, record->targets[i].target_name))
+		if (!config_optional_for_fence(manager->setup.config, record->targets[i].target_name))
 			return false;
 	return record->target_count > 0;
 }
 
 bool reservation_is_missing(const struct map *map)
 {
-	return map->in_service == 0 && map_record_may_be_missing(map->manager, map->record);
+	return map->in_service == 0 && map_record_is_optional(map->manager, map->record);
 }
 
-int reservation_leave_open(struct manager *manager, struct map_record *record,
+int reservation_defer_fence(struct manager *manager, struct map_record *record,
 			   const struct reservation_fence *order, store_done_fn done, void *owner,
 			   struct fault *fault)
 {
 	const struct store_fence *last = find(record, order->victim);
 	struct store_fence fence = {
 		.victim = order->victim,
-		.state = STORE_FENCE_OPEN,
-		.ordered_us = order->ordered_us,
+		.state = STORE_FENCE_PENDING,
+		.requested_us = order->requested_us,
 	};
 	int code;
 
-	if (last && last->state == STORE_FENCE_OPEN) {
+	if (last && last->state == STORE_FENCE_PENDING) {
 		/* already reported as complete: a failure of this request must not cancel it */
 		fence = *last;
-		return keep(manager, record, &fence, done, owner, fault);
+		return save_fence(manager, record, &fence, done, owner, fault);
 	}
 	snprintf(fence.who, sizeof(fence.who), "%s", order->who);
-	code = keep(manager, record, &fence, done, owner, fault);
+	code = save_fence(manager, record, &fence, done, owner, fault);
 	if (record->map && record->map->reservation)
-		reservation_follow_gate(record->map->reservation);
+		reservation_update_paths(record->map->reservation);
 	return code;
 }
 
-const struct store_fence *reservation_open_fence(const struct manager *manager,
+const struct store_fence *reservation_pending_fence(const struct manager *manager,
 						 const struct map_record *record)
 {
 	for (size_t i = 0; i < record->fence_count; i++)
-		if (record->fences[i].state == STORE_FENCE_OPEN &&
+		if (record->fences[i].state == STORE_FENCE_PENDING &&
 		    record->fences[i].victim != manager->node.key)
 			return &record->fences[i];
 	return NULL;
@@ -266,96 +266,96 @@ static bool has_key_now(const struct reservation *reservation)
 	return false;
 }
 
-void reservation_catch_up(struct reservation *reservation)
+void reservation_retry_fence(struct reservation *reservation)
 {
 	struct map *map = reservation->map;
-	const struct store_fence *open = reservation_open_fence(map->manager, map->record);
-	struct manager_reservation_order order = {
+	const struct store_fence *pending = reservation_pending_fence(map->manager, map->record);
+	struct manager_reservation_request order = {
 		.map = map->record->stored.wwid,
 		.order.verb = DSM_RESERVATION_FENCE,
 	};
 	const uint64_t now_ms = manager_now_ms(map->manager);
 
-	if (!open || reservation->ends || reservation->run || now_ms < reservation->catch_up_ms ||
-	    dsm_reservation_ordered(reservation->unit) || !has_key_now(reservation))
+	if (!pending || reservation->ends || reservation->run || now_ms < reservation->fence_retry_ms ||
+	    dsm_reservation_has_request(reservation->unit) || !has_key_now(reservation))
 		return;
-	reservation->catch_up_ms =
-		now_ms + CATCH_UP_LOOKS * (uint64_t)reservation->config.check_interval_ms;
-	order.order.key = open->victim;
-	order.who = open->who;
-	order.ordered_us = open->ordered_us;
+	reservation->fence_retry_ms =
+		now_ms + RETRY_INTERVALS * (uint64_t)reservation->config.check_interval_ms;
+	order.order.key = pending->victim;
+	order.who = pending->who;
+	order.requested_us = pending->requested_us;
 	manager_reservation_change(map->manager, &order, NULL, NULL);
 }
 
-void reservation_take_back(struct manager *manager, const struct reservation_fence *order)
+void reservation_cancel_deferred(struct manager *manager, const struct reservation_fence *order)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node) {
-		const struct store_fence *open = find(record, order->victim);
+		const struct store_fence *pending = find(record, order->victim);
 
-		if (open && open->state == STORE_FENCE_OPEN && open->ordered_us == order->ordered_us)
-			give_up(manager, record, open, "the whole fence was incomplete");
+		if (pending && pending->state == STORE_FENCE_PENDING && pending->requested_us == order->requested_us)
+			cancel_fence(manager, record, pending, "the whole fence was incomplete");
 	}
 }
 
-void reservation_give_up_fences(struct reservation *reservation, const char *who)
+void reservation_cancel_fences(struct reservation *reservation, const char *who)
 {
 	struct manager *manager = reservation->map->manager;
 	struct map_record *record = reservation->map->record;
-	const struct store_fence *open;
+	const struct store_fence *pending;
 	char why[100];
 
 	reservation->returns = false;
 	snprintf(why, sizeof(why), "given up by %s", who);
-	while ((open = reservation_open_fence(manager, record))) {
-		const uint64_t victim = open->victim;
+	while ((pending = reservation_pending_fence(manager, record))) {
+		const uint64_t victim = pending->victim;
 
-		give_up(manager, record, open, why);
-		tell_given_up(manager, record, victim, why);
+		cancel_fence(manager, record, pending, why);
+		log_cancelled_fence(manager, record, victim, why);
 	}
 }
 
 /* ---- fences applied to this node ---- */
 
-const struct store_fence *reservation_suffered(const struct reservation *reservation)
+const struct store_fence *reservation_fence_by_peer(const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
 	const struct store_fence *fence;
 
 	dsm_reservation_view(reservation->unit, &view);
 	fence = find(reservation->map->record, view.record->key);
-	return fence && fence->state == STORE_FENCE_SUFFERED ? fence : NULL;
+	return fence && fence->state == STORE_FENCE_BY_PEER ? fence : NULL;
 }
 
 void reservation_note_fenced(struct reservation *reservation, const char *by)
 {
 	struct dsm_reservation_view view;
 	struct store_fence fence = {
-		.state = STORE_FENCE_SUFFERED,
-		.ordered_us = wall_clock_us(),
+		.state = STORE_FENCE_BY_PEER,
+		.requested_us = wall_clock_us(),
 	};
 
-	if (reservation_suffered(reservation))
+	if (reservation_fence_by_peer(reservation))
 		return; /* already recorded before this daemon started */
 	dsm_reservation_view(reservation->unit, &view);
 	fence.victim = view.record->key;
 	snprintf(fence.who, sizeof(fence.who), "%s", by);
 	copy_keys(reservation, &fence.after);
-	keep(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
+	save_fence(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
 }
 
 void reservation_note_joined(struct reservation *reservation)
 {
-	const struct store_fence *suffered = reservation_suffered(reservation);
+	const struct store_fence *own_fence = reservation_fence_by_peer(reservation);
 	struct store_fence fence;
 
-	if (!suffered)
+	if (!own_fence)
 		return;
-	fence = *suffered;
-	fence.state = STORE_FENCE_OVER;
+	fence = *own_fence;
+	fence.state = STORE_FENCE_LIFTED;
 	fence.ended_us = wall_clock_us();
-	keep(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
+	save_fence(reservation->map->manager, reservation->map->record, &fence, NULL, NULL, NULL);
 }
 
 /* ---- listing ---- */
@@ -369,7 +369,7 @@ bool manager_visit_fences(struct manager *manager, const char *map,
 	bool found = !map;
 
 	list_for_each(record, &manager->map_records, node) {
-		if (map && !map_record_is_called(record, map))
+		if (map && !map_record_matches_name(record, map))
 			continue;
 		found = true;
 		for (size_t i = 0; i < record->fence_count; i++)

@@ -19,31 +19,31 @@
 struct reservation_run {
 	struct manager *manager;
 	struct command *command;
-	struct dsm_reservation_order order;
+	struct dsm_reservation_request order;
 	bool all;     /* for all maps with reservations, not for one named map */
 	bool busy;    /* reentrancy guard: advance() is deferred while this is set */
 	bool counted; /* it has finished on at least one map that it applies to */
 	bool won;     /* the key was preempted on the arbiter */
 	bool failed;  /* on at least one map */
-	bool left_open; /* the fence was stored as pending on a missing optional LUN */
-	bool decided; /* the node was fenced on a required LUN that it uses */
-	struct dsm_race_result result; /* over all LUNs that the node uses, or may use */
-	bool catches_up; /* this is an automatic retry of a pending fence */
-	bool old_news;   /* it failed like the previous retry, so emit no event */
-	bool blind;   /* the arbiter or an optional LUN is missing: delay the first preempt */
-	uint64_t ordered_us;
+	bool deferred_fence; /* the fence was stored as pending on a missing optional LUN */
+	bool fenced_on_required; /* the node was fenced on a required LUN that it uses */
+	struct dsm_fence_order_result result; /* over all LUNs that the node uses, or may use */
+	bool is_retry; /* this is an automatic retry of a pending fence */
+	bool repeated_error;   /* it failed like the previous retry, so emit no event */
+	bool delay_preempt;   /* the arbiter or an optional LUN is missing: delay the first preempt */
+	uint64_t requested_us;
 	uint64_t begun_ms;
 	sd_event_source *timer; /* expires when the wait for unreachable LUNs ends */
 	char who[64];
 	size_t running;
 	size_t count;
-	struct dsm_race_unit *units; /* owned; parallel to ->map_ids */
+	struct dsm_fence_order_lun *units; /* owned; parallel to ->map_ids */
 	uint32_t map_ids[];
 };
 
 /* ---- reporting ---- */
 
-static void name_order(const struct reservation_run *run, char text[64])
+static void format_request(const struct reservation_run *run, char text[64])
 {
 	static const char *const names[] = {
 		[DSM_RESERVATION_JOIN] = "join",       [DSM_RESERVATION_UNFENCE] = "unfence",
@@ -52,19 +52,19 @@ static void name_order(const struct reservation_run *run, char text[64])
 		[DSM_RESERVATION_FENCE] = "fence",     [DSM_RESERVATION_CLEAR] = "clear",
 		[DSM_RESERVATION_REKEY] = "rekey",     [DSM_RESERVATION_VERIFY] = "verify",
 	};
-	const struct dsm_reservation_order *order = &run->order;
-	char whose[32];
+	const struct dsm_reservation_request *order = &run->order;
+	char owner_text[32];
 
 	if (reservation_is_fence(order)) {
-		reservation_key_describe(order->key, run->manager->node.key, whose, sizeof(whose));
-		snprintf(text, 64, "%s of %s", names[order->verb], whose);
+		reservation_key_describe(order->key, run->manager->node.key, owner_text, sizeof(owner_text));
+		snprintf(text, 64, "%s of %s", names[order->verb], owner_text);
 	} else {
 		snprintf(text, 64, "%s%s", order->force ? "forced " : "", names[order->verb]);
 	}
 }
 
 /* Returns whether to log the request and its requester for auditing. */
-static bool is_notable(const struct dsm_reservation_order *order)
+static bool needs_audit_event(const struct dsm_reservation_request *order)
 {
 	return reservation_is_fence(order) || order->force || order->verb == DSM_RESERVATION_UNFENCE;
 }
@@ -77,9 +77,9 @@ static void report_result(struct reservation_run *run, enum event event, const c
 
 	run->failed |= fault != NULL;
 	command_part(run->command, object, text, fault);
-	name_order(run, order);
-	if (is_notable(&run->order) && !run->old_news)
-		events_tell(run->manager->events, event,
+	format_request(run, order);
+	if (needs_audit_event(&run->order) && !run->repeated_error)
+		events_report(run->manager->events, event,
 			    &(struct event_subject){
 				    .level = fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_NOTICE,
 				    .noun = "reservation",
@@ -92,7 +92,7 @@ static void report_result(struct reservation_run *run, enum event event, const c
 static void tell(struct reservation_run *run, const char *object, const char *text,
 		 const struct fault *fault)
 {
-	report_result(run, EVENT_OF_STATE, object, text, fault);
+	report_result(run, EVENT_STATE_CHANGE, object, text, fault);
 }
 
 static void free_run(struct reservation_run *run)
@@ -104,10 +104,10 @@ static void free_run(struct reservation_run *run)
 
 static struct reservation_fence fence_of(const struct reservation_run *run)
 {
-	return (struct reservation_fence){ run->order.key, run->who, run->ordered_us };
+	return (struct reservation_fence){ run->order.key, run->who, run->requested_us };
 }
 
-static void end_run(struct reservation_run *run)
+static void complete_run(struct reservation_run *run)
 {
 	const struct reservation_fence fence = fence_of(run);
 	struct fault fault = { 0 };
@@ -116,10 +116,10 @@ static void end_run(struct reservation_run *run)
 	 * Two partitioned nodes must not both win by skipping the LUNs that only the other can
 	 * reach.
 	 */
-	if (run->left_open && !run->decided)
+	if (run->deferred_fence && !run->fenced_on_required)
 		fault_set(&fault, -ENODATA,
 			  "units are missing, and no other one that both nodes use has decided");
-	else if (run->left_open && !dsm_race_decides(&run->result))
+	else if (run->deferred_fence && !dsm_fence_order_won(&run->result))
 		fault_set(&fault, -ENODATA,
 			  "%zu units are missing, and the other node may do without the %zu that are "
 			  "left", run->result.missing, run->result.fenced);
@@ -127,8 +127,8 @@ static void end_run(struct reservation_run *run)
 		fault_set(&fault, -ENOKEY, "this node is in on no unit, so nobody was fenced");
 	else if (run->all && !run->counted)
 		fault_set(&fault, -EKEYREJECTED, "all units are of others: nothing was done");
-	if (run->left_open && (run->failed || fault.code < 0))
-		reservation_take_back(run->manager, &fence);
+	if (run->deferred_fence && (run->failed || fault.code < 0))
+		reservation_cancel_deferred(run->manager, &fence);
 	if (fault.code < 0)
 		command_fail(run->command, &fault);
 	command_release(run->command);
@@ -138,13 +138,13 @@ static void end_run(struct reservation_run *run)
 /* ---- LUNs that are exempt from a request for all maps ---- */
 
 /* Returns true, and reports it, if the request does not apply to this LUN. */
-static bool pass_by(struct reservation_run *run, const struct reservation *reservation)
+static bool skip_exempt(struct reservation_run *run, const struct reservation *reservation)
 {
 	struct dsm_reservation_view view;
 	char text[200];
 
 	dsm_reservation_view(reservation->unit, &view);
-	if (!run->all || !reservation_is_apart(reservation, &run->order))
+	if (!run->all || !reservation_is_exempt(reservation, &run->order))
 		return false;
 	snprintf(text, sizeof(text), "not touched, as this node is not in: %s%s%s%s",
 		 dsm_reservation_state_name(view.state), *view.reason ? ", " : "", view.reason,
@@ -157,50 +157,50 @@ static bool pass_by(struct reservation_run *run, const struct reservation *reser
 
 static void advance(struct reservation_run *run);
 
-struct left_open {
+struct deferred_fence {
 	struct reservation_run *run;
 	char map[PLANE_NAME_MAX];
 };
 
-static void on_left_open(void *owner, int code, const struct fault *fault)
+static void on_fence_deferred(void *owner, int code, const struct fault *fault)
 {
-	cleanup(freep) struct left_open *left = owner;
-	struct reservation_run *run = left->run;
+	cleanup(freep) struct deferred_fence *context = owner;
+	struct reservation_run *run = context->run;
 
-	tell(run, left->map,
+	tell(run, context->map,
 	     code < 0 ? NULL : "missing, as it may be: to be done before this node uses it again",
 	     code < 0 ? fault : NULL);
 	run->running--;
 	advance(run);
 }
 
-static void count_unit(struct reservation_run *run, const struct map_record *record, bool fenced)
+static void count_lun(struct reservation_run *run, const struct map_record *record, bool fenced)
 {
-	char shown[STORE_WWID_SIZE];
+	char reported_wwid[STORE_WWID_SIZE];
 
-	map_record_shown(record, shown);
-	dsm_race_count(&run->result, shown, fenced);
+	map_record_reported_wwid(record, reported_wwid);
+	dsm_fence_order_count(&run->result, reported_wwid, fenced);
 }
 
 /* Stores the fence as pending. The LUN is reported as handled only once that is on disk. */
-static void leave_open(struct reservation_run *run, struct map_record *record)
+static void defer_fence(struct reservation_run *run, struct map_record *record)
 {
 	const struct reservation_fence fence = fence_of(run);
-	struct left_open *left = calloc(1, sizeof(*left));
+	struct deferred_fence *context = calloc(1, sizeof(*context));
 	struct fault fault = { 0 };
 
-	count_unit(run, record, false);
-	run->left_open = true;
-	run->blind = true; /* the other node may start its fence on this LUN */
-	if (left) {
-		left->run = run;
-		memcpy(left->map, record->stored.name, sizeof(left->map));
+	count_lun(run, record, false);
+	run->deferred_fence = true;
+	run->delay_preempt = true; /* the other node may start its fence on this LUN */
+	if (context) {
+		context->run = run;
+		memcpy(context->map, record->stored.name, sizeof(context->map));
 		run->running++;
-		if (reservation_leave_open(run->manager, record, &fence, on_left_open, left,
+		if (reservation_defer_fence(run->manager, record, &fence, on_fence_deferred, context,
 					   &fault) == 0)
 			return;
 		run->running--;
-		free(left);
+		free(context);
 	} else {
 		fault_set(&fault, -ENOMEM, "no memory for a fence");
 	}
@@ -208,7 +208,7 @@ static void leave_open(struct reservation_run *run, struct map_record *record)
 }
 
 /* Only for requests on all maps: a node that returns must not have to wait for a failed array. */
-static bool can_do_without(const struct reservation_run *run)
+static bool may_skip_missing(const struct reservation_run *run)
 {
 	switch (run->order.verb) {
 	case DSM_RESERVATION_FENCE:
@@ -228,7 +228,7 @@ static bool can_do_without(const struct reservation_run *run)
 }
 
 /* Right after it starts, a node may have no path yet. It must still try to join. */
-static bool joins(const struct reservation_run *run)
+static bool is_join(const struct reservation_run *run)
 {
 	return run->order.verb == DSM_RESERVATION_JOIN ||
 	       run->order.verb == DSM_RESERVATION_UNFENCE;
@@ -237,12 +237,12 @@ static bool joins(const struct reservation_run *run)
 /*
  * Returns true, and reports it, if the request skips this LUN because it is optional and missing.
  */
-static bool do_without(struct reservation_run *run, const struct map *map)
+static bool skip_missing(struct reservation_run *run, const struct map *map)
 {
-	if (!can_do_without(run) || !reservation_is_missing(map))
+	if (!may_skip_missing(run) || !reservation_is_missing(map))
 		return false;
 	if (run->order.verb == DSM_RESERVATION_FENCE) {
-		leave_open(run, map->record);
+		defer_fence(run, map->record);
 		return true;
 	}
 	run->counted = true;
@@ -262,11 +262,11 @@ int reservation_may_begin(const struct reservation *reservation, struct fault *f
 	 * Queue behind an automatic retry of a fence, because the requester cannot know when those
 	 * run.
 	 */
-	if (!dsm_reservation_ordered(reservation->unit) ||
-	    (run && run->catches_up && !reservation->next_run))
+	if (!dsm_reservation_has_request(reservation->unit) ||
+	    (run && run->is_retry && !reservation->next_run))
 		return 0;
 	if (run)
-		name_order(run, order);
+		format_request(run, order);
 	return fault_set(fault, -EALREADY, "another order runs there: %s%s%s", order,
 			 run ? " by " : "", run ? run->who : "");
 }
@@ -276,15 +276,15 @@ int reservation_may_begin(const struct reservation *reservation, struct fault *f
 static void begin_map(struct reservation_run *run, struct map *map)
 {
 	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_ORDER,
+		.kind = DSM_RESERVATION_REQUEST,
 		.order = &run->order,
 	};
 	struct fault fault = { 0 };
 
-	if (pass_by(run, map->reservation) || (!joins(run) && do_without(run, map)))
+	if (skip_exempt(run, map->reservation) || (!is_join(run) && skip_missing(run, map)))
 		return;
 	if (run->all && reservation_must_be_named(map->reservation, &run->order))
-		fault_because(&fault, CAUSE_NEEDS_FORCE, -EBUSY,
+		fault_set_cause(&fault, CAUSE_NEEDS_FORCE, -EBUSY,
 			      "others have keys there, or may have: name this map to force it");
 	else
 		reservation_may_begin(map->reservation, &fault);
@@ -294,12 +294,12 @@ static void begin_map(struct reservation_run *run, struct map *map)
 		return;
 	}
 	run->running++;
-	if (dsm_reservation_ordered(map->reservation->unit)) {
+	if (dsm_reservation_has_request(map->reservation->unit)) {
 		map->reservation->next_run = run;
 		return;
 	}
-	if (run->order.force && joins(run))
-		reservation_give_up_fences(map->reservation, run->who);
+	if (run->order.force && is_join(run))
+		reservation_cancel_fences(map->reservation, run->who);
 	map->reservation->run = run;
 	map->reservation->noted = false;
 	reservation_feed(map->reservation, &event);
@@ -340,18 +340,18 @@ static struct reservation *choose_next(const struct reservation_run *run)
 	const uint64_t waited_ms = manager_now_ms(run->manager) - run->begun_ms;
 	size_t next;
 
-	if (!run->order.in_turn || (run->blind && waited_ms < DSM_RACE_PATIENCE_MS))
+	if (!run->order.await_proceed || (run->delay_preempt && waited_ms < DSM_FENCE_NO_PATH_MS))
 		return NULL;
 	for (size_t i = 0; i < run->count; i++) {
 		const struct reservation *reservation = find_running(run, i);
 
-		run->units[i].turn = reservation      ? dsm_reservation_turn(reservation->unit)
-				     : is_next(run, i) ? DSM_RESERVATION_TURN_LOOKS
-						       : DSM_RESERVATION_TURN_OVER;
+		run->units[i].turn = reservation      ? dsm_reservation_fence_phase(reservation->unit)
+				     : is_next(run, i) ? DSM_FENCE_PHASE_READING
+						       : DSM_FENCE_PHASE_DONE;
 		run->units[i].reached = is_next(run, i) ||
 					(reservation && reservation->map->in_service > 0);
 	}
-	next = dsm_race_next(run->units, run->count, waited_ms, run->won);
+	next = dsm_fence_order_next(run->units, run->count, waited_ms, run->won);
 	if (next == run->count)
 		return NULL;
 	run->units[next].gone_ms = waited_ms;
@@ -362,19 +362,19 @@ static struct reservation *choose_next(const struct reservation_run *run)
  * Stops waiting for optional LUNs that have no path, and have not responded for
  * DSM_FENCE_NO_PATH_MS.
  */
-static void give_up_missing(struct reservation_run *run)
+static void abandon_missing_luns(struct reservation_run *run)
 {
-	struct dsm_reservation_event end = { .kind = DSM_RESERVATION_GO, .error = -ENODATA };
+	struct dsm_reservation_event end = { .kind = DSM_RESERVATION_PROCEED, .error = -ENODATA };
 	struct dsm_reservation_view view;
 
 	for (size_t i = 0; i < run->count && run->order.verb == DSM_RESERVATION_FENCE; i++) {
 		struct reservation *reservation = find_running(run, i);
 		uint64_t at_ms;
 
-		if (!reservation || !can_do_without(run) || !reservation_is_missing(reservation->map))
+		if (!reservation || !may_skip_missing(run) || !reservation_is_missing(reservation->map))
 			continue;
 		dsm_reservation_view(reservation->unit, &view);
-		at_ms = MAX_OF(view.heard_ms, run->begun_ms) + DSM_RACE_PATIENCE_MS;
+		at_ms = MAX_OF(view.heard_ms, run->begun_ms) + DSM_FENCE_NO_PATH_MS;
 		if (manager_now_ms(run->manager) >= at_ms)
 			reservation_feed(reservation, &end);
 		else
@@ -385,21 +385,21 @@ static void give_up_missing(struct reservation_run *run)
 /* Starts the next preempts. Completes and frees @run when all maps have finished. */
 static void advance(struct reservation_run *run)
 {
-	struct dsm_reservation_event go = { .kind = DSM_RESERVATION_GO };
+	struct dsm_reservation_event go = { .kind = DSM_RESERVATION_PROCEED };
 	struct reservation *next;
 
 	if (run->busy)
 		return;
 	run->busy = true;
-	give_up_missing(run);
+	abandon_missing_luns(run);
 	while ((next = choose_next(run)))
 		reservation_feed(next, &go);
 	run->busy = false;
 	if (run->running == 0)
-		end_run(run);
+		complete_run(run);
 }
 
-static int on_patience_end(sd_event_source *source, uint64_t usec, void *owner)
+static int on_wait_expired(sd_event_source *source, uint64_t usec, void *owner)
 {
 	advance(owner);
 	return 0;
@@ -421,16 +421,16 @@ static void begin(struct reservation_run *run)
 	advance(run);
 }
 
-void reservation_on_turn(struct reservation *reservation)
+void reservation_advance_fence(struct reservation *reservation)
 {
-	if (reservation->run && reservation->run->order.in_turn)
+	if (reservation->run && reservation->run->order.await_proceed)
 		advance(reservation->run);
 }
 
 /* This node has lost the race and is fenced itself. Cancel the request on the remaining LUNs. */
-static void call_off(struct reservation_run *run)
+static void cancel_remaining(struct reservation_run *run)
 {
-	struct dsm_reservation_event stay = { .kind = DSM_RESERVATION_GO, .error = -ECANCELED };
+	struct dsm_reservation_event cancel_event = { .kind = DSM_RESERVATION_PROCEED, .error = -ECANCELED };
 	const bool busy = run->busy;
 
 	run->busy = true;
@@ -438,7 +438,7 @@ static void call_off(struct reservation_run *run)
 		struct reservation *reservation = find_running(run, i);
 
 		if (reservation)
-			reservation_feed(reservation, &stay);
+			reservation_feed(reservation, &cancel_event);
 		if (!is_next(run, i))
 			continue;
 		map_by_id(run->manager, run->map_ids[i])->reservation->next_run = NULL;
@@ -450,16 +450,16 @@ static void call_off(struct reservation_run *run)
 static void compare_with_last(struct reservation_run *run, struct reservation *reservation,
 			      const struct fault *fault)
 {
-	char *last = reservation->catch_up_failure;
+	char *last = reservation->fence_retry_error;
 
-	run->old_news = fault && strcmp(last, fault->text) == 0;
-	snprintf(last, sizeof(reservation->catch_up_failure), "%s", fault ? fault->text : "");
+	run->repeated_error = fault && strcmp(last, fault->text) == 0;
+	snprintf(last, sizeof(reservation->fence_retry_error), "%s", fault ? fault->text : "");
 }
 
 static void note_fenced(struct reservation_run *run, const struct map_record *record)
 {
-	count_unit(run, record, true);
-	run->decided |= !map_record_may_be_missing(run->manager, record);
+	count_lun(run, record, true);
+	run->fenced_on_required |= !map_record_is_optional(run->manager, record);
 }
 
 static void finish_map(struct reservation *reservation, const char *text, const struct fault *fault)
@@ -469,16 +469,16 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 	const struct reservation_fence fence = fence_of(run);
 
 	if (!fault && run->order.verb == DSM_RESERVATION_FENCE) {
-		reservation_certify(reservation, &fence, text);
+		reservation_store_fence(reservation, &fence, text);
 		if (reservation_has_fenced(reservation->map->record, fence.victim))
 			note_fenced(run, reservation->map->record);
 	}
-	if (run->catches_up)
+	if (run->is_retry)
 		compare_with_last(run, reservation, fault);
 	/* The keys that were read for the request may show that it does not apply to this LUN. */
 	if (!untouched &&
-	    (!fault || !(pass_by(run, reservation) ||
-			 (fault->code == -ENODATA && do_without(run, reservation->map))))) {
+	    (!fault || !(skip_exempt(run, reservation) ||
+			 (fault->code == -ENODATA && skip_missing(run, reservation->map))))) {
 		tell(run, reservation->map->record->stored.name, text, fault);
 		run->counted = true;
 	}
@@ -487,7 +487,7 @@ static void finish_map(struct reservation *reservation, const char *text, const 
 		map_touch(reservation->map);
 	run->running--;
 	if (reservation_is_fence(&run->order) && fault && !untouched && reservation_is_fenced(reservation))
-		call_off(run);
+		cancel_remaining(run);
 	advance(run);
 }
 
@@ -509,12 +509,12 @@ void reservation_on_done(struct reservation *reservation)
 		return;
 	}
 	if (result < 0)
-		fault_because(&fault, cause_of(result), result, "%s", text);
+		fault_set_cause(&fault, cause_of(result), result, "%s", text);
 	finish_map(reservation, result < 0 ? NULL : text, result < 0 ? &fault : NULL);
 	begin_next(reservation);
 }
 
-static void leave_run(struct reservation *reservation)
+static void abort_on_map(struct reservation *reservation)
 {
 	struct fault fault = { 0 };
 
@@ -529,13 +529,13 @@ static void leave_run(struct reservation *reservation)
 	finish_map(reservation, NULL, &fault);
 }
 
-void reservation_leave_run(struct reservation *reservation)
+void reservation_abort_requests(struct reservation *reservation)
 {
 	if (reservation->run)
-		leave_run(reservation);
+		abort_on_map(reservation);
 	reservation->run = take(reservation->next_run);
 	if (reservation->run)
-		leave_run(reservation);
+		abort_on_map(reservation);
 }
 
 /* ---- starting a request ---- */
@@ -567,15 +567,15 @@ static bool is_awaited(const struct manager *manager, const struct map_record *r
  * Stores pending fences for optional LUNs that this node had joined, but has not reached since it
  * started.
  */
-static void leave_records_open(struct reservation_run *run)
+static void defer_fence_on_records(struct reservation_run *run)
 {
 	struct map_record *record;
 
 	list_for_each(record, &run->manager->map_records, node)
 		if (!record->map && record->reservation.intent == DSM_RESERVATION_IN &&
-		    map_record_may_be_missing(run->manager, record) &&
+		    map_record_is_optional(run->manager, record) &&
 		    is_awaited(run->manager, record))
-			leave_open(run, record);
+			defer_fence(run, record);
 }
 
 static bool is_first_of_target(const struct nexus *nexus)
@@ -592,7 +592,7 @@ static bool is_first_of_target(const struct nexus *nexus)
  * Fails for each required target that was never reached: the node to fence may write to unknown
  * LUNs there.
  */
-static void tell_unreached(struct reservation_run *run)
+static void report_unreached(struct reservation_run *run)
 {
 	const struct fault fault = { .code = -ENODATA,
 				     .text = "not logged in since the start, so its units are not known" };
@@ -601,43 +601,43 @@ static void tell_unreached(struct reservation_run *run)
 	list_for_each(nexus, &run->manager->nexuses, node)
 		if (!nexus->reached && is_first_of_target(nexus) &&
 		    is_unreached(run->manager, nexus->target) &&
-		    !config_may_be_missing(run->manager->setup.config, nexus->target))
+		    !config_optional_for_fence(run->manager->setup.config, nexus->target))
 			tell(run, nexus->target, NULL, &fault);
 }
 
 /* Lets this node unregister its keys even if reservations are no longer configured. */
-static void revive(struct manager *manager, const char *name)
+static void prepare_leave(struct manager *manager, const char *name)
 {
 	const struct map *only = name ? map_find(manager, name) : NULL;
 	struct map *map;
 
 	list_for_each(map, &manager->maps, node)
 		if ((!name || map == only) && reservation_is_left_over(map))
-			reservation_revive(map);
+			reservation_create_for_leave(map);
 }
 
 /*
  * Prepares a fence of all LUNs: enforces their order, and accounts for those that cannot be
  * reached.
  */
-static void prepare_race(struct reservation_run *run)
+static void prepare_ordered_fence(struct reservation_run *run)
 {
 	const char *arbiter = run->manager->setup.config->reservation.arbiter;
 	const struct map *first = map_by_id(run->manager, run->map_ids[0]);
 
-	tell_unreached(run);
+	report_unreached(run);
 	if (run->order.verb == DSM_RESERVATION_FENCE)
-		leave_records_open(run);
-	run->order.in_turn = true;
+		defer_fence_on_records(run);
+	run->order.await_proceed = true;
 	if (*arbiter && !reservation_is_arbiter(first)) {
-		run->blind = true;
+		run->delay_preempt = true;
 		tell(run, arbiter,
 		     map_record_find(run->manager, arbiter)
 			     ? "no arbiter, as several units show this identity"
 			     : "the arbiter is not in sight: nodes that see it come first",
 		     NULL);
 	}
-	timer_set(run->timer, run->begun_ms + DSM_RACE_PATIENCE_MS);
+	timer_set(run->timer, run->begun_ms + DSM_FENCE_NO_PATH_MS);
 }
 
 static int new_run(struct manager *manager, size_t count, const struct manager_reply *reply,
@@ -652,7 +652,7 @@ static int new_run(struct manager *manager, size_t count, const struct manager_r
 	run->begun_ms = manager_now_ms(manager);
 	run->count = count;
 	run->units = calloc(count, sizeof(*run->units));
-	code = run->units ? timer_new(manager->setup.event, on_patience_end, run, &run->timer, fault)
+	code = run->units ? timer_new(manager->setup.event, on_wait_expired, run, &run->timer, fault)
 			  : fault_set(fault, -ENOMEM, "no memory for a command");
 	if (code == 0)
 		code = command_new(manager, reply, &run->command, fault);
@@ -664,7 +664,7 @@ static int new_run(struct manager *manager, size_t count, const struct manager_r
 }
 
 int manager_reservation_change(struct manager *manager,
-			       const struct manager_reservation_order *order,
+			       const struct manager_reservation_request *order,
 			       const struct manager_reply *reply, struct fault *fault)
 {
 	cleanup(freep) struct map **maps = NULL;
@@ -675,7 +675,7 @@ int manager_reservation_change(struct manager *manager,
 	if (reservation_is_fence(&order->order) && order->order.key == manager->node.key)
 		return fault_set(fault, -EINVAL, "that is this node's own key");
 	if (order->order.verb == DSM_RESERVATION_LEAVE)
-		revive(manager, order->map);
+		prepare_leave(manager, order->map);
 	code = reservation_choose(manager, order, &maps, &count, fault);
 	if (code == 0)
 		code = new_run(manager, count, reply, &run, fault);
@@ -683,13 +683,13 @@ int manager_reservation_change(struct manager *manager,
 		return code;
 	run->order = order->order;
 	run->all = !order->map;
-	run->catches_up = order->ordered_us != 0;
-	run->ordered_us = order->ordered_us ? order->ordered_us : wall_clock_us();
+	run->is_retry = order->requested_us != 0;
+	run->requested_us = order->requested_us ? order->requested_us : wall_clock_us();
 	snprintf(run->who, sizeof(run->who), "%s", order->who ? order->who : "somebody");
 	for (size_t i = 0; i < count; i++)
 		run->map_ids[i] = maps[i]->id;
 	if (reservation_is_fence(&order->order) && run->all)
-		prepare_race(run);
+		prepare_ordered_fence(run);
 	begin(run);
 	return 0;
 }

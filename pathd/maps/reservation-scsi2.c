@@ -20,7 +20,7 @@ bool reservation_is_scsi2(const struct reservation *reservation)
  * A registered node that does not hold the SCSI-2 reservation is about to unregister, and must not
  * write. Writes are also blocked while a node that was reported as fenced may still have access.
  */
-bool reservation_lets_write(const struct reservation *reservation)
+bool reservation_allows_writes(const struct reservation *reservation)
 {
 	const struct map *map = reservation->map;
 	struct dsm_reservation_view view;
@@ -28,35 +28,35 @@ bool reservation_lets_write(const struct reservation *reservation)
 	dsm_reservation_view(reservation->unit, &view);
 	if (view.record->intent != DSM_RESERVATION_IN)
 		return true;
-	return !reservation_open_fence(map->manager, map->record) &&
-	       reservation_find_outcast(reservation) == 0 &&
-	       !reservation_awaits_judge(reservation) &&
+	return !reservation_pending_fence(map->manager, map->record) &&
+	       reservation_find_fenced_peer(reservation) == 0 &&
+	       !reservation_awaits_required(reservation) &&
 	       (!reservation_is_scsi2(reservation) || dsm_scsi2_owns(&view));
 }
 
-static void give_answer(struct reservation_above *above)
+static void send_response(struct reservation_scsi2_state *above)
 {
-	const struct dsm_scsi2_answer *answer = &above->scsi2.answer;
+	const struct dsm_scsi2_response *answer = &above->scsi2.answer;
 
-	scsi_answer(answer->status, answer->key, answer->asc, take(above->done), above->owner);
+	scsi_reply(answer->status, answer->key, answer->asc, take(above->done), above->owner);
 }
 
-static void go_on(struct reservation *reservation, enum dsm_scsi2_action action)
+static void execute_action(struct reservation *reservation, enum dsm_scsi2_action action)
 {
 	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_ORDER,
+		.kind = DSM_RESERVATION_REQUEST,
 		.order = &reservation->above.scsi2.order,
 	};
 	struct dsm_reservation_view view;
 
-	if (action == DSM_SCSI2_ORDER && dsm_reservation_ordered(reservation->unit)) {
+	if (action == DSM_SCSI2_REQUEST && dsm_reservation_has_request(reservation->unit)) {
 		dsm_reservation_view(reservation->unit, &view);
-		action = dsm_scsi2_ended(&reservation->above.scsi2, -EALREADY, &view);
+		action = dsm_scsi2_request_done(&reservation->above.scsi2, -EALREADY, &view);
 	}
-	if (action == DSM_SCSI2_ORDER)
+	if (action == DSM_SCSI2_REQUEST)
 		reservation_feed(reservation, &event);
 	else
-		give_answer(&reservation->above);
+		send_response(&reservation->above);
 }
 
 void reservation_on_translated(struct reservation *reservation)
@@ -68,14 +68,14 @@ void reservation_on_translated(struct reservation *reservation)
 	if (!reservation->above.done)
 		return;
 	dsm_reservation_view(reservation->unit, &view);
-	go_on(reservation, dsm_scsi2_ended(&reservation->above.scsi2, result, &view));
+	execute_action(reservation, dsm_scsi2_request_done(&reservation->above.scsi2, result, &view));
 }
 
 bool reservation_translate(struct reservation *reservation,
 			   const struct manager_scsi_command *command, manager_scsi_fn done,
 			   void *owner)
 {
-	struct reservation_above *above = &reservation->above;
+	struct reservation_scsi2_state *above = &reservation->above;
 	struct dsm_reservation_view view;
 	enum dsm_scsi2_action action;
 
@@ -87,16 +87,16 @@ bool reservation_translate(struct reservation *reservation,
 	if (action == DSM_SCSI2_PASS)
 		return false;
 	if (action == DSM_SCSI2_BUSY) {
-		scsi_answer(SCSI_BUSY, 0, 0, done, owner);
+		scsi_reply(SCSI_BUSY, 0, 0, done, owner);
 		return true;
 	}
 	above->done = done;
 	above->owner = owner;
-	go_on(reservation, action);
+	execute_action(reservation, action);
 	return true;
 }
 
-void reservation_leave_above(struct reservation *reservation)
+void reservation_abort_scsi2(struct reservation *reservation)
 {
 	const struct fault fault = { .code = -ENOENT, .text = "the map has ended" };
 	const manager_scsi_fn done = take(reservation->above.done);

@@ -9,7 +9,7 @@
 
 /* ---- queries for the manager ---- */
 
-const char *reservation_missing(const struct map *map)
+const char *reservation_why_unavailable(const struct map *map)
 {
 	struct dsm_reservation_view view;
 
@@ -25,7 +25,7 @@ const char *reservation_missing(const struct map *map)
 		       : NULL;
 }
 
-bool reservation_checks(const struct map *map)
+bool reservation_is_checking(const struct map *map)
 {
 	struct dsm_reservation_view view = { 0 };
 
@@ -34,7 +34,7 @@ bool reservation_checks(const struct map *map)
 	return view.checking;
 }
 
-bool reservation_joins(const struct map *map)
+bool reservation_is_joining(const struct map *map)
 {
 	struct dsm_reservation_view view;
 
@@ -54,7 +54,7 @@ bool reservation_is_fenced(const struct reservation *reservation)
 	return view.state == DSM_RESERVATION_STATE_FENCED;
 }
 
-const char *reservation_obstacle(const struct map *map, enum dsm_reservation_state *state)
+const char *reservation_why_denied(const struct map *map, enum dsm_reservation_state *state)
 {
 	struct dsm_reservation_view view;
 
@@ -74,7 +74,7 @@ const char *reservation_obstacle(const struct map *map, enum dsm_reservation_sta
 			       : view.reason;
 	case DSM_RESERVATION_STATE_FENCED:
 	case DSM_RESERVATION_STATE_FOREIGN:
-	case DSM_RESERVATION_STATE_TWIN:
+	case DSM_RESERVATION_STATE_DUPLICATE_ID:
 	case DSM_RESERVATION_STATE_LOST:
 	case DSM_RESERVATION_STATE_BLOCKED:
 	case DSM_RESERVATION_STATE_SPLIT:
@@ -130,7 +130,7 @@ const char *reservation_state_name(enum dsm_reservation_state state)
 		return "fenced";
 	case DSM_RESERVATION_STATE_FOREIGN:
 		return "foreign";
-	case DSM_RESERVATION_STATE_TWIN:
+	case DSM_RESERVATION_STATE_DUPLICATE_ID:
 		return "twin";
 	case DSM_RESERVATION_STATE_LOST:
 		return "lost";
@@ -187,7 +187,7 @@ static struct json_object *describe_path(const struct path *path,
 
 static const char *why_not_protected(const struct map *map)
 {
-	const char *missing = reservation_missing(map);
+	const char *missing = reservation_why_unavailable(map);
 
 	if (!missing && reservation_is_left_over(map))
 		return "not wanted any more, but this node's key is still there: `pathctl pr leave`";
@@ -200,22 +200,22 @@ static const char *why_not_protected(const struct map *map)
 	return missing ? missing : "no memory";
 }
 
-static void tell_open_fence(const struct map *map, char text[160])
+static void describe_pending_fence(const struct map *map, char text[160])
 {
-	const struct store_fence *open = reservation_open_fence(map->manager, map->record);
-	const uint64_t outcast = reservation_find_outcast(map->reservation);
-	char whose[32];
+	const struct store_fence *pending = reservation_pending_fence(map->manager, map->record);
+	const uint64_t outcast = reservation_find_fenced_peer(map->reservation);
+	char owner_text[32];
 
 	text[0] = '\0';
-	if ((!open && outcast == 0) || map->reservation->ends)
+	if ((!pending && outcast == 0) || map->reservation->ends)
 		return;
-	reservation_key_describe(open ? open->victim : outcast, map->manager->node.key, whose,
-				 sizeof(whose));
-	if (open)
-		snprintf(text, 160, "not used before %s is fenced there, as %s ordered", whose,
-			 open->who);
+	reservation_key_describe(pending ? pending->victim : outcast, map->manager->node.key, owner_text,
+				 sizeof(owner_text));
+	if (pending)
+		snprintf(text, 160, "not used before %s is fenced there, as %s ordered", owner_text,
+			 pending->who);
 	else
-		snprintf(text, 160, "not used before %s is in elsewhere, too, or has no key here", whose);
+		snprintf(text, 160, "not used before %s is in elsewhere, too, or has no key here", owner_text);
 }
 
 static bool all_are_down(const struct map *map, const struct dsm_reservation_view *unit)
@@ -235,11 +235,11 @@ static void put_reason(struct json_object *out, const struct map *map,
 		       const struct dsm_reservation_view *unit)
 {
 	const char *reason = unit->reason;
-	char open[160];
+	char pending[160];
 
-	tell_open_fence(map, open);
+	describe_pending_fence(map, pending);
 	if (!*reason)
-		reason = open;
+		reason = pending;
 	if (!*reason && all_are_down(map, unit))
 		reason = "as last read: no path answers now";
 	put_text(out, "reason", reason);

@@ -23,7 +23,7 @@ static enum manager_event_level level_of(enum dsm_reservation_state state)
 	switch (state) {
 	case DSM_RESERVATION_STATE_FENCED:
 	case DSM_RESERVATION_STATE_FOREIGN:
-	case DSM_RESERVATION_STATE_TWIN:
+	case DSM_RESERVATION_STATE_DUPLICATE_ID:
 	case DSM_RESERVATION_STATE_LOST:
 	case DSM_RESERVATION_STATE_SPLIT:
 		return MANAGER_EVENT_ERROR;
@@ -41,7 +41,7 @@ static enum manager_event_level level_of(enum dsm_reservation_state state)
 }
 
 /* Returns a suggested fix to append to the event text, or "". */
-static const char *remedy_of(const struct map *map, enum dsm_reservation_state state)
+static const char *hint_for(const struct map *map, enum dsm_reservation_state state)
 {
 	if (state == DSM_RESERVATION_STATE_LOST && map->manager->setup.config->reservation.rejoin)
 		return "; registered again soon, unless this node was fenced somewhere or has fenced others";
@@ -58,16 +58,16 @@ static const char *remedy_of(const struct map *map, enum dsm_reservation_state s
  * Lists the registered nodes. A LUN does not report who preempted a key, but it is probably one of
  * them.
  */
-static void name_peers(const struct reservation *reservation, uint64_t own, char text[100])
+static void format_peers(const struct reservation *reservation, uint64_t own, char text[100])
 {
 	const char *before = "";
 	size_t length = 0;
-	char whose[32];
+	char owner_text[32];
 
 	text[0] = '\0';
 	for (size_t i = 0; i < reservation->key_count && length < 60; i++) {
-		reservation_key_describe(reservation->keys[i].key, own, whose, sizeof(whose));
-		length += (size_t)snprintf(text + length, 100 - length, "%s%s", before, whose);
+		reservation_key_describe(reservation->keys[i].key, own, owner_text, sizeof(owner_text));
+		length += (size_t)snprintf(text + length, 100 - length, "%s%s", before, owner_text);
 		before = " or ";
 	}
 }
@@ -84,7 +84,7 @@ static void log_state(struct reservation *reservation)
 	    view.state == DSM_RESERVATION_STATE_LEAVING)
 		return;
 	if (view.state == DSM_RESERVATION_STATE_FENCED) {
-		name_peers(reservation, view.record->key, peers);
+		format_peers(reservation, view.record->key, peers);
 		reservation_note_fenced(reservation, peers);
 	} else if (view.state == DSM_RESERVATION_STATE_JOINED) {
 		reservation_note_joined(reservation);
@@ -97,13 +97,13 @@ static void log_state(struct reservation *reservation)
 			    .from = dsm_reservation_state_name(reservation->logged),
 			    .to = dsm_reservation_state_name(view.state),
 		    },
-		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers, remedy_of(map, view.state));
+		    "%s%s%s%s", view.reason, *peers ? " by " : "", peers, hint_for(map, view.state));
 	reservation->logged = view.state;
 	if (view.state != DSM_RESERVATION_STATE_LOST)
 		reservation->lost_ms = 0;
 	else if (reservation->lost_ms == 0)
 		reservation->lost_ms = manager_now_ms(map->manager);
-	reservation_end_absences(reservation);
+	reservation_recheck_returned(reservation);
 	map_touch(map); /* a new map may have been waiting for the join */
 	if (view.state != DSM_RESERVATION_STATE_UNKNOWN && !reservation->settled) {
 		reservation->settled = true;
@@ -115,36 +115,36 @@ static void log_state(struct reservation *reservation)
  * Enables or disables each path. Incrementing ->admission makes the data plane clear earlier
  * failures.
  */
-static void apply_gate(struct reservation *reservation)
+static void update_path_access(struct reservation *reservation)
 {
 	struct path *path;
-	bool sizeless = false, used = false;
+	bool size_unknown = false, used = false;
 
-	reservation->lets_write = reservation_lets_write(reservation);
+	reservation->lets_write = reservation_allows_writes(reservation);
 	list_for_each(path, &reservation->map->paths, in_map) {
-		const bool admits = reservation->ends ||
+		const bool allowed = reservation->ends ||
 				    (reservation->lets_write &&
-				     dsm_reservation_admits(reservation->unit, path->id,
+				     dsm_reservation_allows_io(reservation->unit, path->id,
 							    path->nexus->number));
 
-		if (admits && !path->registered) {
+		if (allowed && !path->registered) {
 			path->admission++;
 			path->nexus->manager->placed++;
-			sizeless |= !path_knows_size(path);
+			size_unknown |= !path_knows_size(path);
 		}
-		path->registered = admits;
-		used |= admits;
+		path->registered = allowed;
+		used |= allowed;
 	}
 	reservation->returns &= !used || reservation->back_ms == 0;
 	map_touch(reservation->map);
-	if (sizeless)
-		map_ask_again(reservation->map);
+	if (size_unknown)
+		map_reprobe_paths(reservation->map);
 }
 
-void reservation_follow_gate(struct reservation *reservation)
+void reservation_update_paths(struct reservation *reservation)
 {
-	if (reservation->lets_write != reservation_lets_write(reservation))
-		apply_gate(reservation);
+	if (reservation->lets_write != reservation_allows_writes(reservation))
+		update_path_access(reservation);
 }
 
 struct stored {
@@ -198,7 +198,7 @@ static int by_key(const void *a, const void *b)
 }
 
 /* Caches the result of READ KEYS: each distinct key with its number of registrations. */
-static void keep_keys(struct reservation *reservation, const uint8_t *data, size_t length)
+static void cache_keys(struct reservation *reservation, const uint8_t *data, size_t length)
 {
 	struct manager_reservation_key *keys;
 	struct scsi_pr_keys read;
@@ -223,7 +223,7 @@ static void keep_keys(struct reservation *reservation, const uint8_t *data, size
 	reservation->key_count = count;
 	reservation->keys_ms = manager_now_ms(reservation->map->manager);
 	reservation_note_keys(reservation);
-	reservation_end_absences(reservation);
+	reservation_recheck_returned(reservation);
 }
 
 void reservation_feed(struct reservation *reservation, struct dsm_reservation_event *event)
@@ -234,12 +234,12 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 	event->now_ms = manager_now_ms(reservation->map->manager);
 	todo = dsm_reservation_handle(reservation->unit, event);
 	if (todo & DSM_RESERVATION_DO_SHOW)
-		keep_keys(reservation, event->data, event->data_length);
+		cache_keys(reservation, event->data, event->data_length);
 	if (todo & DSM_RESERVATION_DO_LOG)
 		log_state(reservation);
 	if (todo & DSM_RESERVATION_DO_GATE)
-		apply_gate(reservation);
-	reservation_follow_gate(reservation);
+		update_path_access(reservation);
+	reservation_update_paths(reservation);
 	if (dsm_reservation_wake(reservation->unit, &wake_ms))
 		timer_set(reservation->timer, wake_ms);
 	else
@@ -251,9 +251,9 @@ void reservation_feed(struct reservation *reservation, struct dsm_reservation_ev
 	if (todo & DSM_RESERVATION_DO_DONE)
 		reservation_on_done(reservation);
 	else
-		reservation_on_turn(reservation);
-	reservation_catch_up(reservation);
-	reservation_follow_gate(reservation);
+		reservation_advance_fence(reservation);
+	reservation_retry_fence(reservation);
+	reservation_update_paths(reservation);
 }
 
 /* ---- configuration, creation and destruction ---- */
@@ -311,8 +311,8 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 	out->aptpl = config->aptpl;
 	out->abort = config->abort;
 	out->check_interval_ms = config->check_interval_ms;
-	out->checks_late = quirks->checks_late;
-	out->hides_kept = quirks->hides_kept;
+	out->checks_at_execution = quirks->checks_at_execution;
+	out->hides_aptpl_keys = quirks->hides_aptpl_keys;
 	out->keeps_sender = quirks->keeps_sender;
 	out->command_timeout_ms = config->command_timeout_ms;
 	out->boot = map->manager->node.boot;
@@ -327,7 +327,7 @@ static void read_config(const struct map *map, struct dsm_reservation_config *ou
 	out->rejoin = false;
 }
 
-static void follow_config(struct reservation *reservation)
+static void update_config(struct reservation *reservation)
 {
 	struct dsm_reservation_config config;
 
@@ -344,7 +344,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct reservation *reservation = owner;
 
 	if (!reservation->ends)
-		follow_config(reservation);
+		update_config(reservation);
 	reservation_feed(reservation, &(struct dsm_reservation_event){ .kind = DSM_RESERVATION_TICK });
 	return 0;
 }
@@ -355,8 +355,8 @@ void reservation_free(struct reservation *reservation)
 		return;
 	if (reservation->task)
 		task_orphan(take(reservation->task));
-	reservation_leave_run(reservation);
-	reservation_leave_above(reservation);
+	reservation_abort_requests(reservation);
+	reservation_abort_scsi2(reservation);
 	sd_event_source_disable_unref(reservation->timer);
 	free(reservation->keys);
 	free(reservation->unit);
@@ -383,7 +383,7 @@ static struct reservation *reservation_new(struct map *map)
 	 * A LUN that the previous daemon was using in this boot has not been missing, but is being
 	 * adopted.
 	 */
-	reservation->may_be_missing = map_record_may_be_missing(map->manager, map->record);
+	reservation->may_be_missing = map_record_is_optional(map->manager, map->record);
 	reservation->returns = reservation->may_be_missing &&
 			       (!map->manager->adoption.running ||
 				strcmp(record->boot, map->manager->node.boot) != 0);
@@ -415,7 +415,7 @@ static void fill_path(const struct path *path, struct dsm_reservation_path *out)
 }
 
 /* A path is up if its WWID is verified on the current connection, even if it is not in service. */
-static void tell_path(struct reservation *reservation, struct path *path)
+static void sync_path(struct reservation *reservation, struct path *path)
 {
 	const bool up = path->dsm.verified && path->nexus->number != 0 &&
 			path->nexus->number == path->dsm.nexus;
@@ -434,7 +434,7 @@ static void tell_path(struct reservation *reservation, struct path *path)
 	reservation_feed(reservation, &event);
 }
 
-void reservation_forget_path(struct path *path)
+void reservation_remove_path(struct path *path)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_PATH_GONE,
@@ -458,12 +458,12 @@ static void unprotect(struct map *map)
 	}
 }
 
-static void tell_paths(struct reservation *reservation)
+static void sync_paths(struct reservation *reservation)
 {
 	struct path *path;
 
 	list_for_each(path, &reservation->map->paths, in_map)
-		tell_path(reservation, path);
+		sync_path(reservation, path);
 }
 
 static bool is_to_be_protected(const struct map *map)
@@ -479,7 +479,7 @@ bool reservation_is_left_over(const struct map *map)
 	       (record->intent == DSM_RESERVATION_IN || record->intent == DSM_RESERVATION_OUT);
 }
 
-void reservation_revive(struct map *map)
+void reservation_create_for_leave(struct map *map)
 {
 	struct path *path;
 
@@ -490,12 +490,12 @@ void reservation_revive(struct map *map)
 	map->reservation->settled = true;
 	list_for_each(path, &map->paths, in_map)
 		path->registered = true;
-	tell_paths(map->reservation);
+	sync_paths(map->reservation);
 	map_touch(map);
 }
 
 /* Paths that are down may still have a key, which must be unregistered when they return. */
-static bool goes_on_leaving(const struct map *map)
+static bool is_still_leaving(const struct map *map)
 {
 	const struct dsm_reservation_record *record = &map->record->reservation;
 
@@ -504,11 +504,11 @@ static bool goes_on_leaving(const struct map *map)
 		(record->intent == DSM_RESERVATION_OUT && record->key != 0));
 }
 
-void reservation_follow(struct map *map)
+void reservation_reconcile(struct map *map)
 {
 	if (map->reservation && map->reservation->ends) {
-		if (goes_on_leaving(map)) {
-			tell_paths(map->reservation);
+		if (is_still_leaving(map)) {
+			sync_paths(map->reservation);
 			return;
 		}
 		unprotect(map);
@@ -522,11 +522,11 @@ void reservation_follow(struct map *map)
 		map->reservation = reservation_new(map);
 	if (!map->reservation)
 		return;
-	follow_config(map->reservation);
-	reservation_follow_absence(map->reservation);
-	tell_paths(map->reservation);
+	update_config(map->reservation);
+	reservation_track_missing(map->reservation);
+	sync_paths(map->reservation);
 	if (map->in_service == 0) /* a fence need not wait for this LUN any longer */
-		reservation_on_turn(map->reservation);
+		reservation_advance_fence(map->reservation);
 }
 
 void reservation_on_rule(struct path *path, uint32_t number, const struct dsm_rule *rule)

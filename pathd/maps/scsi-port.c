@@ -19,14 +19,14 @@ static ssize_t read_luns(const struct nexus *nexus, uint64_t **out)
 {
 	const struct manager *manager = nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
-	const size_t room = ops->nexus_luns(manager->plane, nexus->id, NULL, 0);
+	const size_t capacity = ops->nexus_luns(manager->plane, nexus->id, NULL, 0);
 	size_t count;
 
-	*out = calloc(room + 1, sizeof(**out));
+	*out = calloc(capacity + 1, sizeof(**out));
 	if (!*out)
 		return -1;
-	count = ops->nexus_luns(manager->plane, nexus->id, *out, room);
-	return (ssize_t)MIN_OF(count, room);
+	count = ops->nexus_luns(manager->plane, nexus->id, *out, capacity);
+	return (ssize_t)MIN_OF(count, capacity);
 }
 
 void scsi_port_list(struct scsi_port *port)
@@ -40,14 +40,14 @@ void scsi_port_list(struct scsi_port *port)
 		return;
 	}
 	if (count == 0) {
-		scsi_port_end(port, "it has no units any more");
+		scsi_port_remove(port, "it has no units any more");
 		return;
 	}
 	path_on_scan(nexus, luns, (size_t)count);
 	nexus_settle(nexus);
 }
 
-void scsi_port_end(struct scsi_port *port, const char *why)
+void scsi_port_remove(struct scsi_port *port, const char *why)
 {
 	path_on_scan(&port->nexus, NULL, 0);
 	nexus_set_state(&port->nexus, MANAGER_SESSION_LOGGING_OUT, why);
@@ -116,7 +116,7 @@ void scsi_port_free(struct scsi_port *port)
 	struct manager *manager = port->nexus.manager;
 
 	if (port->nexus.number != 0 && !manager->closing)
-		manager->setup.plane_ops->session_forget(manager->plane, port->nexus.id);
+		manager->setup.plane_ops->session_discard(manager->plane, port->nexus.id);
 	port->nexus.number = 0;
 	nexus_clear(&port->nexus);
 	free(port);

@@ -17,42 +17,42 @@
 
 /** An outstanding pass-through command. */
 struct scsi_pass {
-	struct list node; /* in manager->scsi_passes */
+	struct list node; /* in manager->scsi_passthroughs */
 	struct plane_command command;
 	struct manager *manager;
 	uint32_t number; /* nexus->number when it was sent */
-	bool looks;  /* sent to a session and LUN, not a map: the kernel may create a disk */
-	bool at_all; /* REPORT LUNS without any disk: the kernel may create all disks */
+	bool is_query;  /* sent to a session and LUN, not a map: the kernel may create a disk */
+	bool all_luns; /* REPORT LUNS without any disk: the kernel may create all disks */
 	manager_scsi_fn done;
 	void *owner;
 	uint8_t data[];
 };
 
-bool scsi_looks_at(const struct nexus *nexus, uint64_t lun)
+bool scsi_query_is_pending(const struct nexus *nexus, uint64_t lun)
 {
 	const struct scsi_pass *pass;
 
-	list_for_each(pass, &nexus->manager->scsi_passes, node)
-		if (pass->looks && pass->command.session_id == nexus->id &&
-		    (pass->at_all || pass->command.lun == lun))
+	list_for_each(pass, &nexus->manager->scsi_passthroughs, node)
+		if (pass->is_query && pass->command.session_id == nexus->id &&
+		    (pass->all_luns || pass->command.lun == lun))
 			return true;
 	return false;
 }
 
-static void end_look(const struct scsi_pass *pass, const struct plane_result *result)
+static void finish_query(const struct scsi_pass *pass, const struct plane_result *result)
 {
 	struct nexus *nexus = nexus_by_id(pass->manager, pass->command.session_id);
 
 	if (!nexus)
 		return;
-	if (pass->command.cdb[0] == SCSI_REPORT_LUNS && result->outcome == PLANE_OUTCOME_ANSWERED &&
+	if (pass->command.cdb[0] == SCSI_REPORT_LUNS && result->outcome == PLANE_OUTCOME_RESPONSE &&
 	    result->status == SCSI_GOOD)
 		lun_form_on_list(nexus, pass->data, result->transferred);
-	units_end_looked_at(nexus, pass->at_all ? NULL : &pass->command.lun);
+	luns_delete_queried(nexus, pass->all_luns ? NULL : &pass->command.lun);
 }
 
 /* A LUN reports a unit attention only once, to any command, so the path must process this one. */
-static void pass_on_attention(const struct scsi_pass *pass, const struct plane_result *result)
+static void forward_unit_attention(const struct scsi_pass *pass, const struct plane_result *result)
 {
 	struct nexus *nexus = nexus_by_id(pass->manager, pass->command.session_id);
 	struct path *path = nexus ? path_at(nexus, pass->command.lun) : NULL;
@@ -67,7 +67,7 @@ static void pass_on_attention(const struct scsi_pass *pass, const struct plane_r
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
 	cleanup(freep) struct scsi_pass *pass = command->owner;
-	const struct manager_scsi_answer answer = {
+	const struct manager_scsi_response answer = {
 		.status = result->status,
 		.sense = result->sense,
 		.sense_length = result->sense_length,
@@ -77,24 +77,24 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 	struct fault fault = { 0 };
 
 	list_remove(&pass->node);
-	if (pass->looks)
-		end_look(pass, result);
-	if (result->outcome == PLANE_OUTCOME_ANSWERED)
-		pass_on_attention(pass, result);
-	if (result->outcome == PLANE_OUTCOME_NOT_SENT && pass->looks)
-		fault_because(&fault, CAUSE_NO_UNIT, -ENOENT,
+	if (pass->is_query)
+		finish_query(pass, result);
+	if (result->outcome == PLANE_OUTCOME_RESPONSE)
+		forward_unit_attention(pass, result);
+	if (result->outcome == PLANE_OUTCOME_NOT_SENT && pass->is_query)
+		fault_set_cause(&fault, CAUSE_NO_LUN, -ENOENT,
 			      "the command was not sent: no unit is there, or the session was lost");
 	else if (result->outcome == PLANE_OUTCOME_NOT_SENT)
 		fault_set(&fault, -ENOTCONN, "the path was lost before the command was sent");
-	else if (result->outcome != PLANE_OUTCOME_ANSWERED)
+	else if (result->outcome != PLANE_OUTCOME_RESPONSE)
 		fault_set(&fault, -ENODATA, "no answer: it may have been carried out, or not");
 	pass->done(pass->owner, fault.code < 0 ? NULL : &answer, fault.code < 0 ? &fault : NULL);
 }
 
 void scsi_passes_free(struct manager *manager)
 {
-	while (!list_empty(&manager->scsi_passes)) {
-		struct scsi_pass *pass = list_first(&manager->scsi_passes, struct scsi_pass, node);
+	while (!list_empty(&manager->scsi_passthroughs)) {
+		struct scsi_pass *pass = list_first(&manager->scsi_passthroughs, struct scsi_pass, node);
 
 		list_remove(&pass->node);
 		free(pass);
@@ -120,7 +120,7 @@ static bool is_without_disks(const struct nexus *nexus)
 	return ops->nexus_luns && ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) == 0;
 }
 
-static int pass_on(const struct nexus *nexus, uint64_t lun, const struct manager_scsi_command *from,
+static int send_command(const struct nexus *nexus, uint64_t lun, const struct manager_scsi_command *from,
 		   manager_scsi_fn done, void *owner, struct fault *fault)
 {
 	const size_t length = from->data_out_length ? from->data_out_length : from->data_in_length;
@@ -131,8 +131,8 @@ static int pass_on(const struct nexus *nexus, uint64_t lun, const struct manager
 		return fault_set(fault, -ENOMEM, "no memory for a command");
 	pass->manager = manager;
 	pass->number = nexus->number;
-	pass->looks = !from->map;
-	pass->at_all = pass->looks && from->cdb[0] == SCSI_REPORT_LUNS && is_without_disks(nexus);
+	pass->is_query = !from->map;
+	pass->all_luns = pass->is_query && from->cdb[0] == SCSI_REPORT_LUNS && is_without_disks(nexus);
 	pass->done = done;
 	pass->owner = owner;
 	pass->command = (struct plane_command){
@@ -141,7 +141,7 @@ static int pass_on(const struct nexus *nexus, uint64_t lun, const struct manager
 		.cdb_length = (uint8_t)from->cdb_length,
 		.reset = from->reset,
 		.data_out = from->data_out_length > 0,
-		.no_new_disk = pass->looks && nexus->kind != NEXUS_ISCSI,
+		.no_new_disk = pass->is_query && nexus->kind != NEXUS_ISCSI,
 		.data = length > 0 ? pass->data : NULL,
 		.data_length = (uint32_t)length,
 		.timeout_ms = TIMEOUT_MS,
@@ -151,18 +151,18 @@ static int pass_on(const struct nexus *nexus, uint64_t lun, const struct manager
 	memcpy(pass->command.cdb, from->cdb, from->cdb_length);
 	if (from->data_out_length > 0)
 		memcpy(pass->data, from->data_out, length);
-	list_append(&manager->scsi_passes, &pass->node);
-	if (pass->looks)
+	list_append(&manager->scsi_passthroughs, &pass->node);
+	if (pass->is_query)
 		manager->setup.plane_ops->execute(manager->plane, &pass->command);
 	else
-		unit_execute(manager, &pass->command);
+		lun_send_command(manager, &pass->command);
 	return 0;
 }
 
 /* ---- validation ---- */
 
 /* Returns the CDB length from the group code of the opcode. SPC-4, "Operation code". */
-static size_t block_length(uint8_t opcode)
+static size_t cdb_length_for(uint8_t opcode)
 {
 	static const uint8_t lengths[8] = { 6, 10, 10, 0, 16, 12, 0, 0 };
 
@@ -193,7 +193,7 @@ static bool only_reads(const struct manager_scsi_command *command)
 static int check(const struct manager_scsi_command *command, struct fault *fault)
 {
 	if (!command->reset &&
-	    (command->cdb_length == 0 || command->cdb_length != block_length(command->cdb[0])))
+	    (command->cdb_length == 0 || command->cdb_length != cdb_length_for(command->cdb[0])))
 		return fault_set(fault, -EINVAL, "a command block has 6, 10, 12 or 16 bytes, as its "
 						 "first byte says");
 	if (command->data_out_length > MANAGER_SCSI_DATA_MAX ||
@@ -203,17 +203,17 @@ static int check(const struct manager_scsi_command *command, struct fault *fault
 }
 
 /* pathd manages this map's reservations. Clients must not change them, and need not read them. */
-static bool is_ours(const struct map *map, const struct manager_scsi_command *command)
+static bool is_managed_pr_command(const struct map *map, const struct manager_scsi_command *command)
 {
 	return map->reservation && !command->reset &&
 	       (command->cdb[0] == SCSI_PERSISTENT_RESERVE_IN ||
 		command->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT);
 }
 
-void scsi_answer(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, void *owner)
+void scsi_reply(uint8_t status, uint8_t key, uint8_t asc, manager_scsi_fn done, void *owner)
 {
 	const uint8_t sense[18] = { [0] = 0x70, [2] = key, [7] = 10, [12] = asc };
-	const struct manager_scsi_answer answer = {
+	const struct manager_scsi_response answer = {
 		.status = status,
 		.sense = sense,
 		.sense_length = status == SCSI_CHECK_CONDITION ? sizeof(sense) : 0,
@@ -230,30 +230,30 @@ static int send_to_map(struct manager *manager, const struct manager_scsi_comman
 	const struct path *path;
 
 	if (!map)
-		return fault_because(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
+		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map %s",
 				     command->map);
 	if (code < 0)
 		return code;
 	if (map->reservation && reservation_translate(map->reservation, command, done, owner))
 		return 0;
-	if (is_ours(map, command)) {
-		scsi_answer(SCSI_CHECK_CONDITION, SCSI_KEY_ILLEGAL_REQUEST, 0x24, done, owner);
+	if (is_managed_pr_command(map, command)) {
+		scsi_reply(SCSI_CHECK_CONDITION, SCSI_KEY_ILLEGAL_REQUEST, 0x24, done, owner);
 		return 0;
 	}
 	if (!only_reads(command) && !command->force)
-		return fault_because(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+		return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 				     "this does not only read; --force sends it");
 	path = choose_path(map);
 	if (!path)
 		return fault_set(fault, -ENOTCONN, "the map has no path now");
-	return pass_on(path->nexus, path->lun, command, done, owner, fault);
+	return send_command(path->nexus, path->lun, command, done, owner, fault);
 }
 
 /*
  * The LUN's identity is not verified, so allow only commands that neither read its data nor change
  * it.
  */
-static bool is_question(const struct manager_scsi_command *command)
+static bool is_harmless_query(const struct manager_scsi_command *command)
 {
 	if (command->reset || command->data_out_length > 0)
 		return false;
@@ -276,20 +276,20 @@ static int send_to_lun(struct manager *manager, const struct manager_scsi_comman
 	const int code = check(command, fault);
 
 	if (!nexus)
-		return fault_because(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
+		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
 				     command->session_id);
 	if (code < 0)
 		return code;
-	if (!is_question(command))
+	if (!is_harmless_query(command))
 		return fault_set(fault, -EINVAL, "a LUN of a session takes only ready, inquiry, capacity and "
 						 "luns; all else goes to its map");
 	if (nexus->number == 0)
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in now", nexus->id);
-	units_follow_disks(nexus); /* disks that exist before this query count as attached */
+	luns_sync_disks(nexus); /* disks that exist before this query count as attached */
 	if (command->cdb[0] == SCSI_REPORT_LUNS && !list_empty(&nexus->paths) &&
 	    nexus->state == MANAGER_SESSION_UP && !nexus->doubted)
-		doubt_hear(nexus);
-	return pass_on(nexus, nexus_lun(nexus, command->lun), command, done, owner, fault);
+		lun_revalidate_poll(nexus);
+	return send_command(nexus, nexus_lun(nexus, command->lun), command, done, owner, fault);
 }
 
 int manager_scsi(struct manager *manager, const struct manager_scsi_command *command,

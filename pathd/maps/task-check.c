@@ -18,16 +18,16 @@
 #define LATE_US (CHECK_TIMEOUT_MS * 1000 / 5)
 #define ROUNDS_MAX 8 /* our limit: repetitions of a check due to further LUN changes */
 
-struct question {
+struct check_command {
 	struct plane_command command;
 	struct dsm_outcome outcome;
 	uint32_t transferred;
-	bool asked;
+	bool requested;
 };
 
 struct questions {
-	struct question ready;
-	struct question page_83, page_80; /* sent only if the LUN provided them before */
+	struct check_command ready;
+	struct check_command page_83, page_80; /* sent only if the LUN provided them before */
 	size_t out;                       /* outstanding commands */
 	bool is_recheck;                  /* queued in nexus->rechecks, not ->checks */
 	uint64_t sent_us;
@@ -37,87 +37,87 @@ struct questions {
 
 /* ---- sending the commands ---- */
 
-static void on_all_answered(struct task *task);
-static void end_turn(const struct task *task);
+static void on_all_completed(struct task *task);
+static void release_slot(const struct task *task);
 
 static uint64_t took_us(const struct task *task)
 {
 	return loop_now_us(task->manager->setup.event) - task->questions->sent_us;
 }
 
-static void on_answered(struct plane_command *command, const struct plane_result *result)
+static void on_completed(struct plane_command *command, const struct plane_result *result)
 {
-	struct question *question = container_of(command, struct question, command);
+	struct check_command *check_command = container_of(command, struct check_command, command);
 	struct task *task = command->owner;
 
-	task_read_outcome(result, &question->outcome);
-	question->transferred = result->transferred;
-	if (!task->orphan && question == &task->questions->ready &&
-	    result->outcome == PLANE_OUTCOME_ANSWERED)
+	task_read_outcome(result, &check_command->outcome);
+	check_command->transferred = result->transferred;
+	if (!task->orphan && check_command == &task->questions->ready &&
+	    result->outcome == PLANE_OUTCOME_RESPONSE)
 		latency_add(&task->path->check_latency, took_us(task) * 1000);
 	task->busy = --task->questions->out > 0;
 	if (task->busy)
 		return;
-	end_turn(task);
+	release_slot(task);
 	if (task->orphan)
 		task_free(task);
 	else
-		on_all_answered(task);
+		on_all_completed(task);
 }
 
-static void prepare(struct task *task, struct question *question, void *data, uint32_t data_length)
+static void prepare(struct task *task, struct check_command *check_command, void *data, uint32_t data_length)
 {
-	*question = (struct question){
-		.asked = true,
+	*check_command = (struct check_command){
+		.requested = true,
 		.command = {
 			.session_id = task->command.session_id,
 			.lun = task->path->lun,
 			.data = data,
 			.data_length = data_length,
 			.timeout_ms = CHECK_TIMEOUT_MS,
-			.done = on_answered,
+			.done = on_completed,
 			.owner = task,
 		},
 	};
 	task->questions->out++;
 }
 
-static void prepare_page(struct task *task, struct question *question, uint8_t page, void *data,
+static void prepare_page(struct task *task, struct check_command *check_command, uint8_t page, void *data,
 			 uint16_t data_length)
 {
-	prepare(task, question, data, data_length);
-	question->command.cdb_length =
-		(uint8_t)scsi_cdb_inquiry_vpd(question->command.cdb, page, data_length);
+	prepare(task, check_command, data, data_length);
+	check_command->command.cdb_length =
+		(uint8_t)scsi_cdb_inquiry_vpd(check_command->command.cdb, page, data_length);
 }
 
-static void ask(struct task *task, struct question *question, bool more)
+static void submit(struct task *task, struct check_command *check_command, bool more)
 {
-	if (!question->asked)
+	if (!check_command->requested)
 		return;
-	question->command.more = more;
-	unit_execute(task->manager, &question->command);
+	check_command->command.more = more;
+	lun_send_command(task->manager, &check_command->command);
 }
 
-static bool is_doubted(const struct task *task)
+static bool needs_revalidation(const struct task *task)
 {
 	return task->path->doubts < task->doubts;
 }
 
-static void send_questions(struct task *task)
+static void send_commands(struct task *task)
 {
 	const struct dsm_identity *known = &task->path->dsm.unit.identity;
 	struct questions *questions = task->questions;
 
 	task->doubts = task->nexus->doubts;
 	task->inquiries = task->manager->inquiries;
-	questions->page_83.asked = false;
-	questions->page_80.asked = false;
+	questions->page_83.requested = false;
+	questions->page_80.requested = false;
 	prepare(task, &questions->ready, NULL, 0);
 	/*
 	 * During a revalidation, each LUN repeats the same unit attention. That must not start a
 	 * new one.
 	 */
-	questions->ready.command.bring_up = is_doubted(task);
+	questions->ready.command.bring_up = needs_revalidation(task);
 	questions->ready.command.cdb_length =
 		(uint8_t)scsi_cdb_test_unit_ready(questions->ready.command.cdb);
 	if (known->count > 0)
@@ -128,26 +128,26 @@ static void send_questions(struct task *task)
 			     sizeof(questions->data_80));
 	task->busy = true;
 	questions->sent_us = loop_now_us(task->manager->setup.event);
-	ask(task, &questions->ready, questions->page_83.asked || questions->page_80.asked);
-	ask(task, &questions->page_83, questions->page_80.asked);
-	ask(task, &questions->page_80, false);
+	submit(task, &questions->ready, questions->page_83.requested || questions->page_80.requested);
+	submit(task, &questions->page_83, questions->page_80.requested);
+	submit(task, &questions->page_80, false);
 }
 
 /* ---- limiting concurrent checks ---- */
 
-static void give_turns(struct check_line *line)
+static void start_queued_checks(struct check_line *queue)
 {
-	while (!list_empty(&line->waiting) &&
-	       line->out + line->narrowed < CHECKS_PER_NEXUS + line->unanswered) {
-		struct task *task = list_first(&line->waiting, struct task, in_line);
+	while (!list_empty(&queue->waiting) &&
+	       queue->out + queue->limit_reduction < CHECKS_PER_NEXUS + queue->unanswered) {
+		struct task *task = list_first(&queue->waiting, struct task, in_line);
 
 		list_remove(&task->in_line);
-		line->out++;
-		send_questions(task);
+		queue->out++;
+		send_commands(task);
 	}
 }
 
-static struct check_line *line_of(struct nexus *nexus, const struct task *task)
+static struct check_line *queue_of(struct nexus *nexus, const struct task *task)
 {
 	return task->questions->is_recheck ? &nexus->rechecks : &nexus->checks;
 }
@@ -156,16 +156,16 @@ static struct check_line *line_of(struct nexus *nexus, const struct task *task)
  * Hanging LUNs are rechecked repeatedly and hold a slot until they time out, so they get a separate
  * queue.
  */
-static void await_turn(struct task *task)
+static void enqueue_check(struct task *task)
 {
 	const struct dsm_rule *failed_by = task->path->dsm.rule;
-	struct check_line *line;
+	struct check_line *queue;
 
 	task->questions->is_recheck = !dsm_path_in_service(&task->path->dsm) && failed_by &&
 				      failed_by->transport == DSM_TRANSPORT_TIMEOUT;
-	line = line_of(task->nexus, task);
-	list_append(&line->waiting, &task->in_line);
-	give_turns(line);
+	queue = queue_of(task->nexus, task);
+	list_append(&queue->waiting, &task->in_line);
+	start_queued_checks(queue);
 }
 
 /*
@@ -173,90 +173,90 @@ static void await_turn(struct task *task)
  * others, and those outside its command window are overtaken repeatedly. Fewer checks avoid false
  * timeouts.
  */
-static void count_answer(struct check_line *line, bool late)
+static void adapt_limit(struct check_line *queue, bool late)
 {
-	line->unanswered = 0;
-	if (late && line->narrowed < CHECKS_PER_NEXUS - CHECKS_PER_SLOW_NEXUS)
-		line->narrowed++;
-	else if (!late && line->narrowed > 0)
-		line->narrowed--;
+	queue->unanswered = 0;
+	if (late && queue->limit_reduction < CHECKS_PER_NEXUS - CHECKS_PER_SLOW_NEXUS)
+		queue->limit_reduction++;
+	else if (!late && queue->limit_reduction > 0)
+		queue->limit_reduction--;
 }
 
 /* Also called for an orphaned task, because its commands have occupied the slot until now. */
-static void end_turn(const struct task *task)
+static void release_slot(const struct task *task)
 {
 	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
-	struct check_line *line;
+	struct check_line *queue;
 
 	if (!nexus || nexus->number != task->number)
 		return;
-	line = line_of(nexus, task);
-	line->out--;
+	queue = queue_of(nexus, task);
+	queue->out--;
 	if (task->questions->ready.outcome.transport == DSM_TRANSPORT_TIMEOUT)
-		line->unanswered++;
+		queue->unanswered++;
 	else
-		count_answer(line, took_us(task) > LATE_US);
-	give_turns(line);
+		adapt_limit(queue, took_us(task) > LATE_US);
+	start_queued_checks(queue);
 }
 
 /* ---- evaluating the responses ---- */
 
-static void end_check(struct task *task, const struct dsm_rule *rule, bool other_unit)
+static void finish_check(struct task *task, const struct dsm_rule *rule, bool different_lun)
 {
 	struct path *path = task->path;
 	const uint32_t number = task->number;
 
 	path->check = NULL;
 	task_free(task);
-	path_on_check(path, number, rule, other_unit);
+	path_on_check(path, number, rule, different_lun);
 }
 
-static bool was_lost(const struct question *question)
+static bool was_lost(const struct check_command *check_command)
 {
-	return question->asked && question->outcome.transport != DSM_TRANSPORT_DELIVERED;
+	return check_command->requested && check_command->outcome.transport != DSM_TRANSPORT_DELIVERED;
 }
 
 /* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
-static bool is_still(const struct task *task)
+static bool is_same_lun(const struct task *task)
 {
 	const struct questions *questions = task->questions;
-	const struct question *page_83 = &questions->page_83;
-	const struct question *page_80 = &questions->page_80;
+	const struct check_command *page_83 = &questions->page_83;
+	const struct check_command *page_80 = &questions->page_80;
 
-	if (!page_83->asked && !page_80->asked) /* the LUN has no identifiers */
+	if (!page_83->requested && !page_80->requested) /* the LUN has no identifiers */
 		return true;
-	if ((page_83->asked && page_83->outcome.status != SCSI_GOOD) ||
-	    (page_80->asked && page_80->outcome.status != SCSI_GOOD))
+	if ((page_83->requested && page_83->outcome.status != SCSI_GOOD) ||
+	    (page_80->requested && page_80->outcome.status != SCSI_GOOD))
 		return false;
-	return dsm_unit_is_still(&task->path->dsm.unit, questions->data_83,
-				 page_83->asked ? page_83->transferred : 0, questions->data_80,
-				 page_80->asked ? page_80->transferred : 0);
+	return dsm_lun_is_same(&task->path->dsm.unit, questions->data_83,
+				 page_83->requested ? page_83->transferred : 0, questions->data_80,
+				 page_80->requested ? page_80->transferred : 0);
 }
 
 /* A LUN that responds can confirm its WWID, even if it accepts no I/O at the moment. */
-static void conclude(struct task *task, const struct dsm_rule *rule)
+static void evaluate_check(struct task *task, const struct dsm_rule *rule)
 {
 	const struct questions *questions = task->questions;
 
 	if (rule && (rule->transport != DSM_TRANSPORT_DELIVERED ||
 		     rule->action == DSM_ACTION_LUN_GONE)) {
-		end_check(task, rule, false);
+		finish_check(task, rule, false);
 	} else if (was_lost(&questions->page_83)) {
-		end_check(task, dsm_classify(&questions->page_83.outcome), false);
+		finish_check(task, dsm_classify(&questions->page_83.outcome), false);
 	} else if (was_lost(&questions->page_80)) {
-		end_check(task, dsm_classify(&questions->page_80.outcome), false);
-	} else if (!is_still(task)) {
-		end_check(task, rule, true);
+		finish_check(task, dsm_classify(&questions->page_80.outcome), false);
+	} else if (!is_same_lun(task)) {
+		finish_check(task, rule, true);
 	} else if (task->doubts != task->nexus->doubts && ++task->rounds < ROUNDS_MAX) {
-		await_turn(task);
+		enqueue_check(task);
 	} else {
-		path_trust(task->path, task->doubts, task->inquiries);
-		end_check(task, rule, false);
+		path_confirm_wwid(task->path, task->doubts, task->inquiries);
+		finish_check(task, rule, false);
 	}
 }
 
 /* Passes an event such as a unit attention to the path. Returns true if the path was freed. */
-static bool tell_rule(struct task *task, const struct dsm_rule *rule)
+static bool apply_rule(struct task *task, const struct dsm_rule *rule)
 {
 	return !path_on_rule(task->path, task->number, rule, false);
 }
@@ -265,7 +265,7 @@ static bool tell_rule(struct task *task, const struct dsm_rule *rule)
  * A controller that does not own the LUN accepts all commands except reads and writes. The kernel
  * does not report why it failed a path, so that may have been the cause.
  */
-static bool may_be_refused(const struct dsm_path *dsm)
+static bool may_be_non_owner(const struct dsm_path *dsm)
 {
 	return dsm->not_owner || (dsm->state == DSM_PATH_VERIFYING && dsm->rule &&
 				  dsm->rule->transport == DSM_TRANSPORT_PATH_FAILED);
@@ -279,7 +279,7 @@ static bool wants_read(const struct path *path)
 
 	if (!path->map || geometry->capacity_blocks == 0 || geometry->block_bytes > DSM_PROBE_DATA_MAX)
 		return false;
-	return may_be_refused(&path->dsm) ||
+	return may_be_non_owner(&path->dsm) ||
 	       (path->map->config->verify_with == CONFIG_VERIFY_READ &&
 	       (access == POLICY_ACCESS_OPTIMIZED || access == POLICY_ACCESS_NON_OPTIMIZED));
 }
@@ -291,9 +291,9 @@ static void send_read(struct task *task)
 	const unsigned int length = scsi_cdb_read_16(cdb, 0, 1, false);
 
 	if (!task->room)
-		task->room = task_room_new(DSM_PROBE_DATA_MAX);
+		task->room = task_buffer_new(DSM_PROBE_DATA_MAX);
 	if (!task->room) {
-		conclude(task, NULL);
+		evaluate_check(task, NULL);
 		return;
 	}
 	task_execute(task, task->path->lun, cdb, (uint8_t)length, geometry->block_bytes,
@@ -304,7 +304,7 @@ static void send_read(struct task *task)
  * Returns whether the result is a response of the LUN itself, which does not count as a path
  * failure.
  */
-static bool unit_answered(const struct dsm_outcome *outcome, const struct dsm_rule *rule)
+static bool is_lun_response(const struct dsm_outcome *outcome, const struct dsm_rule *rule)
 {
 	if (outcome->transport != DSM_TRANSPORT_DELIVERED || (rule->events & DSM_EVENT_ATTENTION))
 		return false;
@@ -322,62 +322,62 @@ static void on_read(struct task *task, const struct plane_result *result)
 	    result->transferred < task->command.data_length)
 		outcome.transport = DSM_TRANSPORT_CORRUPT;
 	rule = dsm_classify(&outcome);
-	conclude(task, unit_answered(&outcome, rule) ? NULL : rule);
+	evaluate_check(task, is_lun_response(&outcome, rule) ? NULL : rule);
 }
 
 /* A status such as BUSY or TASK SET FULL neither confirms nor contradicts the WWID. */
-static bool was_put_off(const struct question *question)
+static bool was_busy(const struct check_command *check_command)
 {
-	return question->asked && question->outcome.transport == DSM_TRANSPORT_DELIVERED &&
-	       question->outcome.status != SCSI_GOOD &&
-	       question->outcome.status != SCSI_CHECK_CONDITION;
+	return check_command->requested && check_command->outcome.transport == DSM_TRANSPORT_DELIVERED &&
+	       check_command->outcome.status != SCSI_GOOD &&
+	       check_command->outcome.status != SCSI_CHECK_CONDITION;
 }
 
 static const struct dsm_outcome *decisive_outcome(const struct questions *questions)
 {
-	if (was_put_off(&questions->page_83))
+	if (was_busy(&questions->page_83))
 		return &questions->page_83.outcome;
-	return was_put_off(&questions->page_80) ? &questions->page_80.outcome
+	return was_busy(&questions->page_80) ? &questions->page_80.outcome
 						: &questions->ready.outcome;
 }
 
-static void on_all_answered(struct task *task)
+static void on_all_completed(struct task *task)
 {
-	const struct dsm_choices choices = { .now_ms = manager_now_ms(task->manager) };
+	const struct dsm_retry_context retry_context = { .now_ms = manager_now_ms(task->manager) };
 	const struct dsm_outcome *outcome = decisive_outcome(task->questions);
 	const struct dsm_rule *rule;
 	struct dsm_step step;
 
 	if (outcome->transport == DSM_TRANSPORT_DELIVERED && outcome->status == SCSI_GOOD) {
 		if (!wants_read(task->path)) {
-			conclude(task, NULL);
+			evaluate_check(task, NULL);
 			return;
 		}
 		/* I/O waits only for the WWID, so resume it before the possibly slow READ. */
-		if (is_still(task))
-			path_trust(task->path, task->doubts, task->inquiries);
+		if (is_same_lun(task))
+			path_confirm_wwid(task->path, task->doubts, task->inquiries);
 		send_read(task);
 		return;
 	}
 	rule = dsm_classify(outcome);
-	if (is_doubted(task) && (rule->events & DSM_EVENT_ATTENTION) &&
-	    (rule->events & DSM_EVENTS_DOUBT) == DSM_EVENT_LUNS) {
-		conclude(task, NULL); /* the LUN change is known, and the VPD pages were read */
+	if (needs_revalidation(task) && (rule->events & DSM_EVENT_ATTENTION) &&
+	    (rule->events & DSM_EVENTS_REVALIDATE) == DSM_EVENT_LUNS) {
+		evaluate_check(task, NULL); /* the LUN change is known, and the VPD pages were read */
 		return;
 	}
-	step = dsm_decide(rule, DSM_COMMAND_PROBE, &task->attempts, &choices);
+	step = dsm_decide(rule, DSM_COMMAND_PROBE, &task->attempts, &retry_context);
 	if (step.kind == DSM_STEP_DONE)
-		conclude(task, NULL);
+		evaluate_check(task, NULL);
 	else if (step.kind != DSM_STEP_SAME ||
-		 (rule->events != 0 && tell_rule(task, rule)))
-		conclude(task, rule);
-	else if (step.at_ms <= choices.now_ms)
-		await_turn(task);
+		 (rule->events != 0 && apply_rule(task, rule)))
+		evaluate_check(task, rule);
+	else if (step.at_ms <= retry_context.now_ms)
+		enqueue_check(task);
 	else if (!task_sleep_until(task, step.at_ms))
-		end_check(task, rule, false);
+		finish_check(task, rule, false);
 }
 
-static const struct task_ops check_ops = { .step = on_read, .tick = await_turn };
+static const struct task_ops check_ops = { .step = on_read, .tick = enqueue_check };
 
 void task_check(struct path *path)
 {
@@ -386,7 +386,7 @@ void task_check(struct path *path)
 	if (path->check || path->nexus->number == 0)
 		return;
 	if (path->left_alone) { /* a local disk of the host: do not wake it up */
-		path_trust(path, path->nexus->doubts, path->nexus->manager->inquiries);
+		path_confirm_wwid(path, path->nexus->doubts, path->nexus->manager->inquiries);
 		path_on_check(path, path->nexus->number, NULL, false);
 		return;
 	}
@@ -400,5 +400,5 @@ void task_check(struct path *path)
 	}
 	path->check = task;
 	task->path = path;
-	await_turn(task);
+	enqueue_check(task);
 }

@@ -11,19 +11,19 @@
 #include "base/cleanup.h"
 #include "task.h"
 
-static void on_shot(struct plane_command *command, const struct plane_result *result);
+static void on_batch_command_done(struct plane_command *command, const struct plane_result *result);
 
-static void end_probe(struct task *task, const struct fault *fault)
+static void finish_probe(struct task *task, const struct fault *fault)
 {
 	struct nexus *nexus = task->nexus;
 	struct path *path = task->path;
-	const struct dsm_unit unit = task->room->probe.unit;
+	const struct dsm_lun unit = task->room->probe.unit;
 	const uint32_t events = task->room->probe.events;
 	const uint32_t number = task->number;
 
 	path->probe = NULL;
 	if (!fault)
-		path_trust(path, task->doubts, task->inquiries);
+		path_confirm_wwid(path, task->doubts, task->inquiries);
 	nexus->probes_running--;
 	task_orphan(task); /* commands that were sent ahead may still be outstanding */
 	path_on_probe(path, number, &unit, events, fault);
@@ -33,14 +33,14 @@ static void end_probe(struct task *task, const struct fault *fault)
 
 /* ---- batches ---- */
 
-static void load(struct volley *volley, const struct task *task,
+static void add_to_batch(struct probe_batch *probe_batch, const struct task *task,
 		 const struct dsm_probe_command *command, size_t *used)
 {
-	struct shot *shot = &volley->shots[volley->count];
+	struct batch_entry *batch_entry = &probe_batch->batch_entries[probe_batch->count];
 
 	if (*used + command->data_in_length > DSM_PROBE_DATA_MAX)
 		return;
-	*shot = (struct shot){
+	*batch_entry = (struct batch_entry){
 		.command = {
 			.session_id = task->command.session_id,
 			.lun = task->path->lun,
@@ -49,42 +49,42 @@ static void load(struct volley *volley, const struct task *task,
 			.data_length = command->data_in_length,
 			.timeout_ms = command->timeout_ms,
 			.bring_up = true,
-			.done = on_shot,
+			.done = on_batch_command_done,
 			.owner = (void *)task,
 		},
 	};
-	memcpy(shot->command.cdb, command->cdb, command->cdb_length);
+	memcpy(batch_entry->command.cdb, command->cdb, command->cdb_length);
 	*used += command->data_in_length;
-	volley->count++;
+	probe_batch->count++;
 }
 
-static void fire(struct task *task)
+static void send_batch(struct task *task)
 {
-	struct volley *volley = &task->room->volley;
-	struct dsm_probe_command ahead[ARRAY_SIZE(volley->shots) - 1];
+	struct probe_batch *probe_batch = &task->room->probe_batch;
+	struct dsm_probe_command ahead[ARRAY_SIZE(probe_batch->batch_entries) - 1];
 	const size_t count = dsm_probe_ahead(&task->room->probe, ahead, ARRAY_SIZE(ahead));
 	size_t used = 0;
 
-	volley->count = 0;
-	volley->next = 0;
-	volley->wanted = false;
-	load(volley, task, &task->room->probe.command, &used);
+	probe_batch->count = 0;
+	probe_batch->next = 0;
+	probe_batch->wanted = false;
+	add_to_batch(probe_batch, task, &task->room->probe.command, &used);
 	for (size_t i = 0; i < count; i++)
-		load(volley, task, &ahead[i], &used);
-	volley->out = volley->count;
+		add_to_batch(probe_batch, task, &ahead[i], &used);
+	probe_batch->out = probe_batch->count;
 	task->busy = true;
-	for (size_t i = 0; i < volley->count; i++) {
-		volley->shots[i].command.more = i + 1 < volley->count;
-		unit_execute(task->manager, &volley->shots[i].command);
+	for (size_t i = 0; i < probe_batch->count; i++) {
+		probe_batch->batch_entries[i].command.more = i + 1 < probe_batch->count;
+		lun_send_command(task->manager, &probe_batch->batch_entries[i].command);
 	}
 }
 
 /* Returns whether @command is the next one in the batch: it is in flight, or has completed. */
-static bool was_sent(const struct volley *volley, const struct dsm_probe_command *command)
+static bool was_sent(const struct probe_batch *probe_batch, const struct dsm_probe_command *command)
 {
-	const struct plane_command *sent = &volley->shots[volley->next].command;
+	const struct plane_command *sent = &probe_batch->batch_entries[probe_batch->next].command;
 
-	return volley->next < volley->count && sent->cdb_length == command->cdb_length &&
+	return probe_batch->next < probe_batch->count && sent->cdb_length == command->cdb_length &&
 	       memcmp(sent->cdb, command->cdb, command->cdb_length) == 0;
 }
 
@@ -92,16 +92,16 @@ static bool was_sent(const struct volley *volley, const struct dsm_probe_command
  * After a misprediction, the old commands must complete first, because the next batch reuses their
  * buffer.
  */
-static void ask(struct task *task)
+static void request_command(struct task *task)
 {
-	struct volley *volley = &task->room->volley;
+	struct probe_batch *probe_batch = &task->room->probe_batch;
 
-	if (was_sent(volley, &task->room->probe.command))
+	if (was_sent(probe_batch, &task->room->probe.command))
 		return;
-	volley->count = volley->next;
-	volley->wanted = true;
-	if (volley->out == 0)
-		fire(task);
+	probe_batch->count = probe_batch->next;
+	probe_batch->wanted = true;
+	if (probe_batch->out == 0)
+		send_batch(task);
 }
 
 /* ---- running the state machine ---- */
@@ -109,59 +109,59 @@ static void ask(struct task *task)
 /* Returns false if the probe has finished. */
 static bool step(struct task *task, const struct dsm_probe_event *event)
 {
-	struct volley *volley = &task->room->volley;
+	struct probe_batch *probe_batch = &task->room->probe_batch;
 	struct fault fault = { 0 };
 	const int action = dsm_probe_handle(&task->room->probe, event, &fault);
 
 	if (action == DSM_PROBE_SEND) {
-		ask(task);
+		request_command(task);
 		return true;
 	}
 	if (action == DSM_PROBE_SLEEP) {
-		volley->count = volley->next;
+		probe_batch->count = probe_batch->next;
 		if (task_sleep_until(task, task->room->probe.series.wake_ms))
 			return true;
 		fault_set(&fault, -ENOMEM, "no memory for a timer");
 	}
 	if (action == DSM_PROBE_IDLE)
 		return true;
-	end_probe(task, action == DSM_PROBE_DONE ? NULL : &fault);
+	finish_probe(task, action == DSM_PROBE_DONE ? NULL : &fault);
 	return false;
 }
 
-static void go_on(struct task *task)
+static void process_results(struct task *task)
 {
-	struct volley *volley = &task->room->volley;
+	struct probe_batch *probe_batch = &task->room->probe_batch;
 
-	while (volley->next < volley->count && volley->shots[volley->next].done) {
-		const struct shot *shot = &volley->shots[volley->next++];
+	while (probe_batch->next < probe_batch->count && probe_batch->batch_entries[probe_batch->next].done) {
+		const struct batch_entry *batch_entry = &probe_batch->batch_entries[probe_batch->next++];
 		const struct dsm_probe_event event = {
 			.kind = DSM_PROBE_RESULT,
 			.now_ms = manager_now_ms(task->manager),
-			.outcome = shot->outcome,
-			.data = shot->command.data,
-			.data_length = shot->transferred,
+			.outcome = batch_entry->outcome,
+			.data = batch_entry->command.data,
+			.data_length = batch_entry->transferred,
 		};
 
 		if (!step(task, &event))
 			return;
 	}
-	if (volley->wanted && volley->out == 0)
-		fire(task);
+	if (probe_batch->wanted && probe_batch->out == 0)
+		send_batch(task);
 }
 
-static void on_shot(struct plane_command *command, const struct plane_result *result)
+static void on_batch_command_done(struct plane_command *command, const struct plane_result *result)
 {
-	struct shot *shot = container_of(command, struct shot, command);
+	struct batch_entry *batch_entry = container_of(command, struct batch_entry, command);
 	struct task *task = command->owner;
-	struct volley *volley = &task->room->volley;
+	struct probe_batch *probe_batch = &task->room->probe_batch;
 
-	task_read_outcome(result, &shot->outcome);
-	shot->transferred = result->transferred;
-	shot->done = true;
-	task->busy = --volley->out > 0;
+	task_read_outcome(result, &batch_entry->outcome);
+	batch_entry->transferred = result->transferred;
+	batch_entry->done = true;
+	task->busy = --probe_batch->out > 0;
 	if (!task->orphan)
-		go_on(task);
+		process_results(task);
 	else if (!task->busy)
 		task_free(task);
 }
@@ -194,7 +194,7 @@ void task_probe(struct path *path)
 	if (nexus->number == 0)
 		return;
 	if (nexus->probes_running >= PROBES_PER_NEXUS) {
-		gather_begin(nexus->manager);
+		map_settle_begin(nexus->manager);
 		return;
 	}
 	task = task_new(nexus, &probe_ops);
@@ -205,7 +205,7 @@ void task_probe(struct path *path)
 	task->path = path;
 	nexus->probes_running++;
 	config.register_first = nexus->manager->setup.config->reservation.use;
-	config.management_units = nexus->manager->setup.config->claim.management_units;
+	config.management_luns = nexus->manager->setup.config->claim.management_luns;
 	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;
 	dsm_probe_init(&task->room->probe, &config);
 	event.now_ms = manager_now_ms(nexus->manager);

@@ -16,7 +16,7 @@
 #include "task.h"
 #include "manager/timer.h"
 
-#define SCAN_AGAIN_MS 5000   /* retry delay after a failed scan */
+#define SCAN_RETRY_MS 5000   /* retry delay after a failed scan */
 #define GROUPS_MAX 64
 #define GROUPS_BYTES 2048
 
@@ -31,9 +31,9 @@ static void on_done(struct plane_command *command, const struct plane_result *re
 		task->ops->step(task, result);
 }
 
-struct task_room *task_room_new(size_t data_bytes)
+struct task_buffer *task_buffer_new(size_t data_bytes)
 {
-	return calloc(1, sizeof(struct task_room) + data_bytes);
+	return calloc(1, sizeof(struct task_buffer) + data_bytes);
 }
 
 struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
@@ -43,7 +43,7 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	if (!task)
 		return NULL;
 	if (ops->data_bytes > 0) {
-		task->room = task_room_new(ops->data_bytes);
+		task->room = task_buffer_new(ops->data_bytes);
 		if (!task->room) {
 			free(task);
 			return NULL;
@@ -116,13 +116,13 @@ void task_execute_command(struct task *task)
 {
 	assert(!task->busy);
 	task->busy = true;
-	unit_execute(task->manager, &task->command);
+	lun_send_command(task->manager, &task->command);
 }
 
 void task_read_outcome(const struct plane_result *result, struct dsm_outcome *outcome)
 {
 	static const enum dsm_transport transports[] = {
-		[PLANE_OUTCOME_ANSWERED] = DSM_TRANSPORT_DELIVERED,
+		[PLANE_OUTCOME_RESPONSE] = DSM_TRANSPORT_DELIVERED,
 		[PLANE_OUTCOME_NOT_SENT] = DSM_TRANSPORT_NO_CONNECTION,
 		[PLANE_OUTCOME_LOST] = DSM_TRANSPORT_LOST,
 		[PLANE_OUTCOME_TIMEOUT] = DSM_TRANSPORT_TIMEOUT,
@@ -156,36 +156,36 @@ bool task_sleep_until(struct task *task, uint64_t at_ms)
 /* ---- REPORT LUNS ---- */
 
 /* Returns whether the LUN list was truncated. If so, enlarges the buffer for the next scan. */
-static bool wants_room(struct nexus *nexus, const struct dsm_scan *scan)
+static bool grow_lun_list(struct nexus *nexus, const struct dsm_scan *scan)
 {
 	const uint32_t wanted = MAX_OF(scan->total, 2U * scan->room);
 
 	if (scan->total <= scan->room || scan->room == DSM_SCAN_LUNS_MAX)
 		return false;
-	nexus->lun_room = (uint16_t)MIN_OF(wanted, (uint32_t)DSM_SCAN_LUNS_MAX);
+	nexus->lun_list_capacity = (uint16_t)MIN_OF(wanted, (uint32_t)DSM_SCAN_LUNS_MAX);
 	return true;
 }
 
-static void end_scan(struct task *task, const struct fault *fault)
+static void finish_scan(struct task *task, const struct fault *fault)
 {
 	const struct dsm_scan *scan = &task->room->scan;
 	struct nexus *nexus = task->nexus;
-	const bool grows = !fault && wants_room(nexus, scan);
+	const bool grows = !fault && grow_lun_list(nexus, scan);
 	const bool again = nexus->scan_again || grows;
 
 	nexus->scan = NULL;
 	nexus->scan_again = false;
 	if (fault) {
-		events_tell(nexus->manager->events, EVENT_LUN_SCAN_FAILED,
+		events_report(nexus->manager->events, EVENT_LUN_SCAN_FAILED,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "session",
 						     nexus->portal, NULL, NULL },
 			    "cannot list the units of %s: %s", nexus->target, fault->text);
-		nexus_scan_later(nexus, SCAN_AGAIN_MS);
+		nexus_scan_later(nexus, SCAN_RETRY_MS);
 		nexus->scanned = true;
 	} else if (!grows) { /* a truncated list would remove the paths that it omits */
-		left_out_count(nexus, MAX_OF(scan->total, scan->room) - scan->room, scan->unknown);
+		skipped_luns_set_counts(nexus, MAX_OF(scan->total, scan->room) - scan->room, scan->unknown);
 		path_on_scan(nexus, scan->luns, scan->count);
-		nexus_scan_in_time(nexus);
+		nexus_schedule_periodic_scan(nexus);
 	}
 	task_free(task);
 	if (again)
@@ -203,11 +203,11 @@ static void step_scan(struct task *task, const struct dsm_probe_event *event)
 		task_execute(task, 0, command->cdb, command->cdb_length, command->data_in_length,
 			     command->timeout_ms);
 	else if (action < 0)
-		end_scan(task, &fault);
+		finish_scan(task, &fault);
 	else if (action == DSM_PROBE_DONE)
-		end_scan(task, NULL);
+		finish_scan(task, NULL);
 	else if (action == DSM_PROBE_SLEEP && !task_sleep_until(task, task->room->scan.series.wake_ms))
-		end_scan(task, &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
+		finish_scan(task, &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
 }
 
 static void on_scan_command(struct task *task, const struct plane_result *result)
@@ -251,27 +251,27 @@ void task_scan(struct nexus *nexus)
 		nexus->scan_again = true;
 		return;
 	}
-	if (!units_can_be_listed(nexus)) {
-		units_find_wanted(nexus);
+	if (!luns_can_be_listed(nexus)) {
+		luns_probe_attached(nexus);
 		nexus->scanned = true;
-		nexus_scan_in_time(nexus);
+		nexus_schedule_periodic_scan(nexus);
 		nexus_settle(nexus);
 		return;
 	}
 	task = task_new(nexus, &scan_ops);
 	if (!task)
 		return;
-	task->room = task_room_new(DSM_SCAN_BYTES((size_t)nexus->lun_room));
-	task->luns = calloc(nexus->lun_room, sizeof(*task->luns));
+	task->room = task_buffer_new(DSM_SCAN_BYTES((size_t)nexus->lun_list_capacity));
+	task->luns = calloc(nexus->lun_list_capacity, sizeof(*task->luns));
 	if (!task->room || !task->luns) {
 		task_free(task);
 		return;
 	}
 	task->command.bring_up = !nexus->scanned;
 	if (nexus->state == MANAGER_SESSION_UP && !nexus->doubted)
-		doubt_hear(nexus);
+		lun_revalidate_poll(nexus);
 	nexus->scan = task;
-	dsm_scan_init(&task->room->scan, NULL, task->luns, nexus->lun_room);
+	dsm_scan_init(&task->room->scan, NULL, task->luns, nexus->lun_list_capacity);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step_scan(task, &event);
 }
@@ -314,12 +314,12 @@ static void step_port_groups(struct task *task, const struct plane_result *resul
 	int count = -EIO;
 	bool again;
 
-	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_CHECK_CONDITION &&
+	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_CHECK_CONDITION &&
 	    task->attempts.same++ < 3) {
 		send_port_groups(task, task->command.lun); /* probably a unit attention */
 		return;
 	}
-	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_GOOD)
+	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)
 		count = scsi_rtpg_decode(task->room->data, result->transferred, groups, GROUPS_MAX,
 					 &transition_ms);
 	again = map->port_groups_again;

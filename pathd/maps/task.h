@@ -26,33 +26,33 @@ struct task_ops {
 	void (*tick)(struct task *task);
 };
 
-#define VOLLEY_MAX 10 /* our limit: the number of probe steps between two waits */
+#define PROBE_BATCH_MAX 10 /* our limit: the number of probe steps between two waits */
 
 /**
  * Probe commands that were sent together, in the order in which the state machine will request
  * them.
  */
-struct volley {
+struct probe_batch {
 	size_t count;
 	size_t next;  /* the first command whose result has not been consumed */
 	size_t out;   /* outstanding commands, including those that are no longer needed */
 	bool wanted;  /* send another batch when no command is outstanding */
-	struct shot {
+	struct batch_entry {
 		struct plane_command command;
 		struct dsm_outcome outcome; /* valid when done */
 		uint32_t transferred;
 		bool done;
-	} shots[VOLLEY_MAX];
+	} batch_entries[PROBE_BATCH_MAX];
 };
 
 /** A task's DSM state machine and data buffer. A path check needs it only if it sends a READ. */
-struct task_room {
+struct task_buffer {
 	union {
 		struct dsm_scan scan;
 		struct dsm_barrier barrier;
 		struct {
 			struct dsm_probe probe;
-			struct volley volley;
+			struct probe_batch probe_batch;
 		};
 	};
 	uint8_t data[]; /* the size depends on the kind of task */
@@ -76,12 +76,12 @@ struct task {
 	struct questions *questions; /* for a check: its commands */
 	struct list in_line;         /* for a check: in a check_line of its nexus, or unlinked */
 	struct plane_command command;
-	struct task_room *room;
+	struct task_buffer *room;
 	uint64_t *luns; /* for a scan: the LUNs that it finds */
 };
 
 /** Allocates a zeroed buffer with @data_bytes of data. Returns NULL if out of memory. */
-struct task_room *task_room_new(size_t data_bytes);
+struct task_buffer *task_buffer_new(size_t data_bytes);
 /**
  * Creates a task and appends it to manager->tasks. Returns NULL if out of memory. Release the task
  * with task_free() or task_orphan().

@@ -17,26 +17,26 @@
 #include "pathd/scsi-cdb.h"
 #include "units.h"
 
-#define ASK_AGAIN_MS 500 /* our limit: probe interval for a LUN that is not present yet */
+#define REPROBE_MS 500 /* our limit: probe interval for a LUN that is not present yet */
 
 enum attach_stage {
 	ATTACH_WAITING, /* for earlier detaches of the LUN */
 	ATTACH_STORING, /* writing the records to the state database */
-	ATTACH_LOOKING,
+	ATTACH_PROBING,
 };
 
-struct unit_attach {
-	struct list node; /* in manager->unit_attaches */
+struct lun_attach_op {
+	struct list node; /* in manager->lun_attaches */
 	struct manager *manager;
 	struct command *command;
-	struct unit_places places;
+	struct lun_locations places;
 	enum attach_stage stage;
-	bool was_away; /* it was not attached before, so detach it on failure */
+	bool was_detached; /* it was not attached before, so detach it on failure */
 	uint64_t number; /* manager->inquiries: only later WWID checks count */
 	uint32_t paths_wanted; /* 0: one for each logged-in session */
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
-	uint64_t ask_ms; /* when to probe missing LUNs again */
+	uint64_t reprobe_ms; /* when to probe missing LUNs again */
 	sd_event_source *timer;
 };
 
@@ -48,118 +48,118 @@ struct progress {
 	const struct path *path; /* the last path found */
 };
 
-static void free_attach(struct unit_attach *attach)
+static void free_attach(struct lun_attach_op *attach)
 {
 	list_remove(&attach->node);
 	sd_event_source_disable_unref(attach->timer);
-	unit_places_clear(&attach->places);
+	lun_locations_clear(&attach->places);
 	free(attach);
 }
 
-void unit_attaches_free(struct manager *manager)
+void lun_attaches_free(struct manager *manager)
 {
-	while (!list_empty(&manager->unit_attaches))
-		free_attach(list_first(&manager->unit_attaches, struct unit_attach, node));
+	while (!list_empty(&manager->lun_attaches))
+		free_attach(list_first(&manager->lun_attaches, struct lun_attach_op, node));
 }
 
-static void fail(struct unit_attach *attach, const struct fault *fault)
+static void fail(struct lun_attach_op *attach, const struct fault *fault)
 {
 	command_fail(attach->command, fault);
 	command_release(attach->command);
 	free_attach(attach);
 }
 
-bool unit_attach_is_storing(const struct manager *manager, const struct unit_places *places)
+bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *places)
 {
-	const struct unit_attach *attach;
+	const struct lun_attach_op *attach;
 
-	list_for_each(attach, &manager->unit_attaches, node)
-		if (attach->stage == ATTACH_STORING && unit_places_meet(&attach->places, places))
+	list_for_each(attach, &manager->lun_attaches, node)
+		if (attach->stage == ATTACH_STORING && lun_locations_overlap(&attach->places, places))
 			return true;
 	return false;
 }
 
-void unit_attach_cancel(struct manager *manager, const struct unit_places *places, bool begun)
+void lun_attach_cancel(struct manager *manager, const struct lun_locations *places, bool begun)
 {
 	const struct fault fault = { .code = -ECANCELED, .text = "the unit is being detached" };
-	const enum attach_stage stage = begun ? ATTACH_LOOKING : ATTACH_WAITING;
-	struct unit_attach *attach;
-	struct unit_attach *after;
+	const enum attach_stage stage = begun ? ATTACH_PROBING : ATTACH_WAITING;
+	struct lun_attach_op *attach;
+	struct lun_attach_op *after;
 
-	list_for_each_safe(attach, after, &manager->unit_attaches, node)
-		if (attach->stage == stage && unit_places_meet(&attach->places, places))
+	list_for_each_safe(attach, after, &manager->lun_attaches, node)
+		if (attach->stage == stage && lun_locations_overlap(&attach->places, places))
 			fail(attach, &fault);
 }
 
 /* ---- polling ---- */
 
 /* An existing path may reach a different logical unit by now, so require a new WWID check. */
-static bool has_said_who(const struct unit_attach *attach, struct path *path)
+static bool is_wwid_confirmed(const struct lun_attach_op *attach, struct path *path)
 {
 	if (path->inquiries >= attach->number)
 		return true;
-	path_ask(path);
+	path_check_now(path);
 	return false;
 }
 
-static void count_place(const struct unit_attach *attach, const struct store_unit *place,
+static void count_location(const struct lun_attach_op *attach, const struct store_lun *location,
 			struct nexus *nexus, struct progress *out)
 {
 	struct path *path;
 
-	if (!unit_place_is_on(place, nexus))
+	if (!lun_location_is_on(location, nexus))
 		return;
 	out->sessions += nexus->number != 0;
-	path = unit_place_path(place, nexus);
+	path = lun_location_path(location, nexus);
 	if (!path)
 		return;
 	out->path = path;
-	if (path->released && !unit_place_has_another(place, path))
+	if (path->released && !lun_location_is_reused(location, path))
 		out->released = path;
-	if (!path->map || unit_place_has_another(place, path))
+	if (!path->map || lun_location_is_reused(location, path))
 		return;
 	out->map = path->map;
-	if (!path_in_service(path) || !has_said_who(attach, path))
+	if (!path_in_service(path) || !is_wwid_confirmed(attach, path))
 		return;
 	out->paths++;
-	unit_record_learn(path);
+	lun_record_learn_wwid(path);
 }
 
-static struct progress look(const struct unit_attach *attach)
+static struct progress get_progress(const struct lun_attach_op *attach)
 {
 	struct progress progress = { 0 };
 	struct nexus *nexus;
 
 	list_for_each(nexus, &attach->manager->nexuses, node)
 		for (size_t i = 0; i < attach->places.count; i++)
-			count_place(attach, &attach->places.places[i], nexus, &progress);
+			count_location(attach, &attach->places.places[i], nexus, &progress);
 	return progress;
 }
 
 /* Probes the LUN on each logged-in session that has no path to it yet. */
-static void ask(struct unit_attach *attach)
+static void probe_missing_paths(struct lun_attach_op *attach)
 {
 	struct nexus *nexus;
 
-	attach->ask_ms = manager_now_ms(attach->manager) + ASK_AGAIN_MS;
+	attach->reprobe_ms = manager_now_ms(attach->manager) + REPROBE_MS;
 	list_for_each(nexus, &attach->manager->nexuses, node)
 		for (size_t i = 0; i < attach->places.count; i++) {
-			const struct store_unit *place = &attach->places.places[i];
+			const struct store_lun *location = &attach->places.places[i];
 			struct path *path;
 
-			if (nexus->number == 0 || !unit_place_is_on(place, nexus))
+			if (nexus->number == 0 || !lun_location_is_on(location, nexus))
 				continue;
-			path = unit_place_path(place, nexus);
+			path = lun_location_path(location, nexus);
 			if (path && path->map)
-				map_show(path->map);
+				map_unhide(path->map);
 			if (path)
 				continue;
-			if (!lun_form_is_known(nexus, place->lun)) {
-				lun_form_ask(nexus);
+			if (!lun_form_is_known(nexus, location->lun)) {
+				lun_form_query(nexus);
 				continue;
 			}
-			left_out_remove(nexus, nexus_lun(nexus, place->lun));
-			path_found(nexus, nexus_lun(nexus, place->lun));
+			skipped_luns_remove(nexus, nexus_lun(nexus, location->lun));
+			path_found(nexus, nexus_lun(nexus, location->lun));
 		}
 }
 
@@ -169,22 +169,22 @@ static void ask(struct unit_attach *attach)
  * Leaves the decision to detach the LUN to the other attaches of it. Returns false if there are
  * none.
  */
-static bool hand_over(const struct unit_attach *attach, bool was_away)
+static bool hand_over(const struct lun_attach_op *attach, bool was_detached)
 {
-	struct unit_attach *other;
+	struct lun_attach_op *other;
 	bool any = false;
 
-	list_for_each(other, &attach->manager->unit_attaches, node) {
+	list_for_each(other, &attach->manager->lun_attaches, node) {
 		if (other == attach || other->stage == ATTACH_WAITING ||
-		    !unit_places_meet(&other->places, &attach->places))
+		    !lun_locations_overlap(&other->places, &attach->places))
 			continue;
-		other->was_away = was_away;
+		other->was_detached = was_detached;
 		any = true;
 	}
 	return any;
 }
 
-static void succeed(struct unit_attach *attach, const struct progress *progress)
+static void succeed(struct lun_attach_op *attach, const struct progress *progress)
 {
 	char detail[60];
 
@@ -198,34 +198,34 @@ static void succeed(struct unit_attach *attach, const struct progress *progress)
 /*
  * If the target reports no logical unit, the kernel creates no disk, and the probe cannot be sent.
  */
-static bool leads_nowhere(const struct path *path)
+static bool has_no_logical_unit(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
 	return path->nexus->number != 0 && !path->dsm.has_unit && path->dsm.error != 0 &&
-	       path->dsm.error != ETIMEDOUT && ops->unit_gone && ops->unit_gone(manager->plane, path->nexus->id, path->lun);
+	       path->dsm.error != ETIMEDOUT && ops->lun_is_gone && ops->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
 
-static void tell_missing(const struct unit_attach *attach, const struct progress *progress,
+static void explain_timeout(const struct lun_attach_op *attach, const struct progress *progress,
 			 struct fault *fault)
 {
-	const struct store_unit *place = &attach->places.places[0];
+	const struct store_lun *location = &attach->places.places[0];
 	const struct map *map = progress->map;
 
 	if (progress->sessions == 0)
-		fault_set(fault, -ETIMEDOUT, "no session to %.100s is in", place->target_name);
-	else if (!progress->path || (!map && leads_nowhere(progress->path)))
-		fault_because(fault, CAUSE_NO_UNIT, -ENOENT, "%.100s has no unit at LUN %u",
-			      place->target_name, place->lun);
-	else if (unit_place_has_another(place, progress->path))
-		fault_set(fault, -ENOENT, "LUN %u of %.100s leads to another unit now, %.100s", place->lun,
-			  place->target_name, progress->path->dsm.unit.identity.wwid);
+		fault_set(fault, -ETIMEDOUT, "no session to %.100s is in", location->target_name);
+	else if (!progress->path || (!map && has_no_logical_unit(progress->path)))
+		fault_set_cause(fault, CAUSE_NO_LUN, -ENOENT, "%.100s has no unit at LUN %u",
+			      location->target_name, location->lun);
+	else if (lun_location_is_reused(location, progress->path))
+		fault_set(fault, -ENOENT, "LUN %u of %.100s leads to another unit now, %.100s", location->lun,
+			  location->target_name, progress->path->dsm.unit.identity.wwid);
 	else if (!map)
-		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s is in no map: %s", place->lun,
-			  place->target_name, progress->path->last_event);
+		fault_set(fault, -ETIMEDOUT, "LUN %u of %.100s is in no map: %s", location->lun,
+			  location->target_name, progress->path->last_event);
 	else if (!map_can_be_opened(map) && !map->trouble[0] && map_usable(map, NULL) > 0)
-		fault_because(fault, CAUSE_NO_DEVICE, -ETIMEDOUT, "map %s cannot be opened yet",
+		fault_set_cause(fault, CAUSE_NO_DEVICE, -ETIMEDOUT, "map %s cannot be opened yet",
 			      map->record->stored.name);
 	else if (!map_can_be_opened(map))
 		fault_set(fault, -ETIMEDOUT, "map %s cannot be opened yet%s%s", map->record->stored.name,
@@ -235,14 +235,14 @@ static void tell_missing(const struct unit_attach *attach, const struct progress
 			  progress->paths, attach->paths_wanted);
 }
 
-static void give_up(struct unit_attach *attach, const struct progress *progress)
+static void fail_on_timeout(struct lun_attach_op *attach, const struct progress *progress)
 {
 	struct fault fault = { 0 };
 
-	tell_missing(attach, progress, &fault);
-	if (attach->was_away && !hand_over(attach, true) &&
-	    !unit_is_detaching(attach->manager, &attach->places))
-		unit_detach_quietly(attach->manager, &attach->places);
+	explain_timeout(attach, progress, &fault);
+	if (attach->was_detached && !hand_over(attach, true) &&
+	    !lun_is_detaching(attach->manager, &attach->places))
+		lun_detach_in_background(attach->manager, &attach->places);
 	fail(attach, &fault);
 }
 
@@ -250,20 +250,20 @@ static void give_up(struct unit_attach *attach, const struct progress *progress)
  * Fails the command for a LUN that is not claimed. It stays attached, because its disks can be
  * used.
  */
-static void tell_released(struct unit_attach *attach, const struct path *path)
+static void fail_unclaimed(struct lun_attach_op *attach, const struct path *path)
 {
-	const struct store_unit *place = unit_place_of(&attach->places, path);
+	const struct store_lun *location = lun_location_of(&attach->places, path);
 	struct fault fault = { 0 };
 
 	hand_over(attach, false);
-	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s", place->lun,
-		  place->target_name, path->last_event);
+	fault_set(&fault, -EINVAL, "LUN %u of %.100s is attached, but gets no map: %s", location->lun,
+		  location->target_name, path->last_event);
 	fail(attach, &fault);
 }
 
-static void await_unit(struct unit_attach *attach)
+static void poll_attach(struct lun_attach_op *attach)
 {
-	const struct progress progress = look(attach);
+	const struct progress progress = get_progress(attach);
 	const uint64_t now_ms = manager_now_ms(attach->manager);
 	const bool is_late = now_ms >= attach->deadline_ms;
 	const uint32_t wanted = attach->paths_wanted ? attach->paths_wanted :
@@ -275,51 +275,51 @@ static void await_unit(struct unit_attach *attach)
 		return;
 	}
 	if (progress.released) {
-		tell_released(attach, progress.released);
+		fail_unclaimed(attach, progress.released);
 		return;
 	}
 	if (is_late) {
-		give_up(attach, &progress);
+		fail_on_timeout(attach, &progress);
 		return;
 	}
-	if (now_ms >= attach->ask_ms)
-		ask(attach);
-	timer_set(attach->timer, unit_next_look_ms(attach->begun_ms, now_ms, attach->deadline_ms));
+	if (now_ms >= attach->reprobe_ms)
+		probe_missing_paths(attach);
+	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
 }
 
 /* ---- starting ---- */
 
 static void on_stored(void *owner, int code, const struct fault *fault)
 {
-	struct unit_attach *attach = owner;
+	struct lun_attach_op *attach = owner;
 
 	if (code < 0) {
 		fail(attach, fault);
 		return;
 	}
-	attach->stage = ATTACH_LOOKING;
+	attach->stage = ATTACH_PROBING;
 	for (size_t i = 0; i < attach->places.count; i++)
-		unit_record_set(attach->manager, &attach->places.places[i], true);
-	gather_begin(attach->manager); /* publish one table with all paths */
-	ask(attach);
+		lun_record_set(attach->manager, &attach->places.places[i], true);
+	map_settle_begin(attach->manager); /* publish one table with all paths */
+	probe_missing_paths(attach);
 	timer_set(attach->timer, manager_now_ms(attach->manager));
 }
 
-static bool is_away(struct manager *manager, const struct store_unit *place)
+static bool is_detached(struct manager *manager, const struct store_lun *location)
 {
-	const struct unit_record *record =
-		unit_record_find(manager, place->target_name, place->lun);
+	const struct lun_record *record =
+		lun_record_find(manager, location->target_name, location->lun);
 	const struct nexus *nexus;
 
 	if (record)
 		return !record->stored.wanted;
 	list_for_each(nexus, &manager->nexuses, node)
-		if (unit_place_is_on(place, nexus) && nexus->only_wanted)
+		if (lun_location_is_on(location, nexus) && nexus->manual_scan)
 			return true;
 	return false;
 }
 
-static int store(struct unit_attach *attach, struct fault *fault)
+static int store(struct lun_attach_op *attach, struct fault *fault)
 {
 	const size_t count = attach->places.count;
 	cleanup(freep) struct store_change *changes = calloc(count, sizeof(*changes));
@@ -327,64 +327,64 @@ static int store(struct unit_attach *attach, struct fault *fault)
 	if (!changes)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
 	for (size_t i = 0; i < count; i++) {
-		struct store_unit *place = &attach->places.places[i];
+		struct store_lun *location = &attach->places.places[i];
 
-		attach->was_away |= is_away(attach->manager, place);
-		place->wanted = true;
-		changes[i] = (struct store_change){ .kind = STORE_PUT_UNIT };
-		changes[i].unit = *place;
+		attach->was_detached |= is_detached(attach->manager, location);
+		location->wanted = true;
+		changes[i] = (struct store_change){ .kind = STORE_PUT_LUN };
+		changes[i].unit = *location;
 	}
 	attach->stage = ATTACH_STORING;
 	return manager_store(attach->manager, changes, count, on_stored, attach, fault);
 }
 
 /* If this returns 0, on_stored() or the timer continues the attach. */
-static int begin_in_turn(struct unit_attach *attach, struct fault *fault)
+static int try_start(struct lun_attach_op *attach, struct fault *fault)
 {
 	const uint64_t now_ms = manager_now_ms(attach->manager);
 
-	if (!unit_is_detaching(attach->manager, &attach->places))
+	if (!lun_is_detaching(attach->manager, &attach->places))
 		return store(attach, fault);
 	if (now_ms >= attach->deadline_ms)
 		return fault_set(fault, -EALREADY, "the unit is still being detached");
-	timer_set(attach->timer, unit_next_look_ms(attach->begun_ms, now_ms, attach->deadline_ms));
+	timer_set(attach->timer, lun_next_poll_ms(attach->begun_ms, now_ms, attach->deadline_ms));
 	return 0;
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	struct unit_attach *attach = owner;
+	struct lun_attach_op *attach = owner;
 	struct fault fault = { 0 };
 
-	if (attach->stage == ATTACH_LOOKING)
-		await_unit(attach);
-	else if (begin_in_turn(attach, &fault) < 0)
+	if (attach->stage == ATTACH_PROBING)
+		poll_attach(attach);
+	else if (try_start(attach, &fault) < 0)
 		fail(attach, &fault);
 	return 0;
 }
 
-static int check_sessions(const struct manager *manager, const struct unit_places *places,
+static int check_sessions(const struct manager *manager, const struct lun_locations *places,
 			  struct fault *fault)
 {
 	const struct nexus *nexus;
 
 	if (places->count == 0)
-		return fault_because(fault, CAUSE_NO_UNIT, -ENOENT,
+		return fault_set_cause(fault, CAUSE_NO_LUN, -ENOENT,
 				     "no iSCSI target is known to have the unit: name its target and LUN");
 	list_for_each(nexus, &manager->nexuses, node)
 		for (size_t i = 0; i < places->count; i++)
-			if (unit_place_is_on(&places->places[i], nexus))
+			if (lun_location_is_on(&places->places[i], nexus))
 				return 0;
-	return fault_because(fault, CAUSE_NO_SESSION, -ENOTCONN, "not logged in to %.150s",
+	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOTCONN, "not logged in to %.150s",
 			     places->places[0].target_name);
 }
 
-int manager_unit_attach(struct manager *manager, const struct manager_unit *unit, uint32_t paths,
+int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(unit_places_clear) struct unit_places places = { 0 };
-	struct unit_attach *attach;
-	int code = unit_places_find(manager, unit, &places, fault);
+	cleanup(lun_locations_clear) struct lun_locations places = { 0 };
+	struct lun_attach_op *attach;
+	int code = lun_locations_find(manager, unit, &places, fault);
 
 	if (code == 0)
 		code = check_sessions(manager, &places, fault);
@@ -395,17 +395,17 @@ int manager_unit_attach(struct manager *manager, const struct manager_unit *unit
 		free(attach);
 		return fault_set(fault, -ENOMEM, "no memory for a command");
 	}
-	list_append(&manager->unit_attaches, &attach->node);
+	list_append(&manager->lun_attaches, &attach->node);
 	attach->manager = manager;
 	attach->number = ++manager->inquiries;
 	attach->paths_wanted = paths;
 	attach->begun_ms = manager_now_ms(manager);
 	attach->deadline_ms = attach->begun_ms + within_ms;
 	attach->places = places;
-	places = (struct unit_places){ 0 };
+	places = (struct lun_locations){ 0 };
 	code = command_new(manager, reply, &attach->command, fault);
 	if (code == 0)
-		code = begin_in_turn(attach, fault);
+		code = try_start(attach, fault);
 	if (code < 0) {
 		command_drop(attach->command);
 		free_attach(attach);

@@ -24,24 +24,24 @@ static void check_disk(struct check *check, const struct nexus *nexus, uint64_t 
 								    check->fault) ?: check->code;
 }
 
-static void check_places(struct check *check, struct nexus *nexus, const struct unit_places *places,
+static void check_locations(struct check *check, struct nexus *nexus, const struct lun_locations *places,
 			 const struct map *map)
 {
 	for (size_t i = 0; i < places->count; i++) {
-		const struct store_unit *place = &places->places[i];
+		const struct store_lun *location = &places->places[i];
 		const struct path *path;
 
-		if (!unit_place_is_on(place, nexus))
+		if (!lun_location_is_on(location, nexus))
 			continue;
-		path = unit_place_path(place, nexus);
+		path = lun_location_path(location, nexus);
 		if (!path)
-			check_disk(check, nexus, nexus_lun(nexus, place->lun));
-		else if (!(map && path->map == map) && !unit_place_has_another(place, path))
+			check_disk(check, nexus, nexus_lun(nexus, location->lun));
+		else if (!(map && path->map == map) && !lun_location_is_reused(location, path))
 			check_disk(check, nexus, path->lun);
 	}
 }
 
-int unit_end_check(struct manager *manager, const struct unit_places *places, const struct map *map,
+int lun_removal_check(struct manager *manager, const struct lun_locations *places, const struct map *map,
 		   uint64_t since_ms, struct fault *fault)
 {
 	struct check check = { .since_ms = since_ms, .fault = fault };
@@ -54,48 +54,48 @@ int unit_end_check(struct manager *manager, const struct unit_places *places, co
 		list_for_each(path, &map->paths, in_map)
 			check_disk(&check, path->nexus, path->lun);
 	list_for_each(nexus, &manager->nexuses, node)
-		check_places(&check, nexus, places, map);
+		check_locations(&check, nexus, places, map);
 	return check.code;
 }
 
-static int add_disk(struct unit_end *end, const struct nexus *nexus, uint64_t lun)
+static int add_disk(struct lun_removal *removal, const struct nexus *nexus, uint64_t lun)
 {
-	struct ending_disk *grown =
-		reallocarray(end->disks, end->disk_count + 1, sizeof(*grown));
+	struct pending_disk *grown =
+		reallocarray(removal->disks, removal->disk_count + 1, sizeof(*grown));
 
 	if (!grown)
 		return -ENOMEM;
-	end->disks = grown;
-	grown[end->disk_count++] = (struct ending_disk){ nexus->id, lun };
+	removal->disks = grown;
+	grown[removal->disk_count++] = (struct pending_disk){ nexus->id, lun };
 	return 0;
 }
 
 /* Also removes a path whose session is down, which would otherwise wait for the reconnect. */
-static void end_path(struct unit_end *end, struct path *path)
+static void remove_path(struct lun_removal *removal, struct path *path)
 {
 	struct dsm_path_event gone = { .kind = DSM_PATH_REMOVE };
 	struct nexus *nexus = path->nexus;
 	const uint64_t lun = path->lun;
 
-	add_disk(end, nexus, lun);
+	add_disk(removal, nexus, lun);
 	if (path_event(path, &gone))
 		path_free(path);
 	if (nexus->number == 0 || nexus->kind == NEXUS_SCSI)
-		unit_ended(nexus, lun, false);
+		lun_deletion_schedule(nexus, lun, false);
 }
 
 /* A disk can lack a path if, for example, its session has not come up since pathd started. */
-static void end_disks_without_path(struct unit_end *end, const struct unit_places *places, struct nexus *nexus)
+static void delete_disks_without_path(struct lun_removal *removal, const struct lun_locations *places, struct nexus *nexus)
 {
 	for (size_t i = 0; i < places->count; i++) {
-		const struct store_unit *place = &places->places[i];
-		const uint64_t lun = nexus_lun(nexus, place->lun);
+		const struct store_lun *location = &places->places[i];
+		const uint64_t lun = nexus_lun(nexus, location->lun);
 
-		if (!unit_place_is_on(place, nexus) || unit_place_path(place, nexus))
+		if (!lun_location_is_on(location, nexus) || lun_location_path(location, nexus))
 			continue;
-		unit_end_disk(nexus, lun);
+		lun_delete_disk(nexus, lun);
 		/* also if an earlier detach has requested its deletion */
-		add_disk(end, nexus, lun);
+		add_disk(removal, nexus, lun);
 	}
 }
 
@@ -103,15 +103,15 @@ static void end_disks_without_path(struct unit_end *end, const struct unit_place
  * Another logical unit now has this LUN number. Delete the record, so that it also stays after a
  * restart.
  */
-static void spare(struct manager *manager, const struct store_unit *place)
+static void keep_reused_lun(struct manager *manager, const struct store_lun *location)
 {
-	struct unit_record *record = unit_record_find(manager, place->target_name, place->lun);
+	struct lun_record *record = lun_record_find(manager, location->target_name, location->lun);
 
 	if (record)
-		unit_record_drop(manager, record);
+		lun_record_delete(manager, record);
 }
 
-void unit_end_paths(struct unit_end *end, struct manager *manager, const struct unit_places *places,
+void lun_removal_start(struct lun_removal *removal, struct manager *manager, const struct lun_locations *places,
 		    const struct map *map)
 {
 	struct nexus *nexus;
@@ -119,33 +119,33 @@ void unit_end_paths(struct unit_end *end, struct manager *manager, const struct 
 	struct path *after;
 
 	list_for_each(nexus, &manager->nexuses, node)
-		end_disks_without_path(end, places, nexus);
+		delete_disks_without_path(removal, places, nexus);
 	list_for_each(nexus, &manager->nexuses, node)
 		list_for_each_safe(path, after, &nexus->paths, node) {
-			const struct store_unit *place = unit_place_of(places, path);
+			const struct store_lun *location = lun_location_of(places, path);
 
 			if (map && path->map == map)
-				end_path(end, path);
-			else if (place && unit_place_has_another(place, path))
-				spare(manager, place);
-			else if (place)
-				end_path(end, path);
+				remove_path(removal, path);
+			else if (location && lun_location_is_reused(location, path))
+				keep_reused_lun(manager, location);
+			else if (location)
+				remove_path(removal, path);
 		}
 }
 
-const struct ending_disk *unit_end_awaited(const struct unit_end *end, const struct manager *manager)
+const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal, const struct manager *manager)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	for (size_t i = 0; ops->unit_gone && i < end->disk_count; i++)
-		if (!ops->unit_gone(manager->plane, end->disks[i].nexus_id,
-				    end->disks[i].lun))
-			return &end->disks[i];
+	for (size_t i = 0; ops->lun_is_gone && i < removal->disk_count; i++)
+		if (!ops->lun_is_gone(manager->plane, removal->disks[i].nexus_id,
+				    removal->disks[i].lun))
+			return &removal->disks[i];
 	return NULL;
 }
 
-void unit_end_clear(struct unit_end *end)
+void lun_removal_clear(struct lun_removal *removal)
 {
-	free(end->disks);
-	*end = (struct unit_end){ 0 };
+	free(removal->disks);
+	*removal = (struct lun_removal){ 0 };
 }

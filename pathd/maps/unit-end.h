@@ -8,14 +8,14 @@
 #include "units.h"
 
 /** A disk whose deletion is pending. */
-struct ending_disk {
+struct pending_disk {
 	uint32_t nexus_id;
 	uint64_t lun;
 };
 
 /** The owner must zero this before use. */
-struct unit_end {
-	struct ending_disk *disks;
+struct lun_removal {
+	struct pending_disk *disks;
 	size_t disk_count;
 };
 
@@ -25,14 +25,14 @@ struct unit_end {
  *
  * @since_ms and the return value are those of plane_ops.check_disks.
  */
-int unit_end_check(struct manager *manager, const struct unit_places *places, const struct map *map,
+int lun_removal_check(struct manager *manager, const struct lun_locations *places, const struct map *map,
 		   uint64_t since_ms, struct fault *fault);
 /**
  * lun_removal_start - remove the paths of @map, and all paths at @places except those that now
  * reach a different logical unit. @map may be NULL. Never blocks.
  */
-void unit_end_paths(struct unit_end *end, struct manager *manager, const struct unit_places *places,
+void lun_removal_start(struct lun_removal *removal, struct manager *manager, const struct lun_locations *places,
 		    const struct map *map);
 /** Returns a disk that the kernel has not deleted yet, or NULL if all are gone. */
-const struct ending_disk *unit_end_awaited(const struct unit_end *end, const struct manager *manager);
-void unit_end_clear(struct unit_end *end);
+const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal, const struct manager *manager);
+void lun_removal_clear(struct lun_removal *removal);

@@ -11,29 +11,29 @@
 #define ASC_INVALID_FIELD 0x24
 
 /* A LUN flushes its cache before it becomes write-protected: SPC-4, Control mode page, SWP. */
-bool unit_has_cache(const struct map *map)
+bool lun_has_write_cache(const struct map *map)
 {
 	return map->unit.limits.write_cache && !map->unit.read_only;
 }
 
-static bool is_late(const struct unit_flush *flush)
+static bool is_late(const struct lun_flush *flush)
 {
 	return manager_now_ms(flush->manager) >= flush->deadline_ms;
 }
 
-static void note(struct unit_flush *flush, const char *why)
+static void note(struct lun_flush *flush, const char *why)
 {
 	snprintf(flush->unflushed, sizeof(flush->unflushed),
 		 "what the unit had in its cache was not flushed: %s", why);
 }
 
-static void fail(struct unit_flush *flush, const char *why)
+static void fail(struct lun_flush *flush, const char *why)
 {
 	note(flush, why);
 	flush->tried(flush, !is_late(flush));
 }
 
-static void succeed(struct unit_flush *flush)
+static void succeed(struct lun_flush *flush)
 {
 	flush->unflushed[0] = '\0';
 	flush->tried(flush, false);
@@ -50,32 +50,32 @@ static bool is_unknown_command(const struct scsi_sense *sense)
 }
 
 /* Checks the WWID after the flush: the target may have reused the LUN number without notice. */
-static void ask_who(struct unit_flush *flush)
+static void verify_wwid(struct lun_flush *flush)
 {
 	flush->question = ++flush->manager->inquiries;
 	flush->answer_ms = MAX_OF(flush->answer_ms, manager_now_ms(flush->manager) + TRY_MS);
-	unit_flush_try(flush);
+	lun_flush_try(flush);
 }
 
 static void on_flushed(struct task *task, const struct plane_result *result)
 {
-	struct unit_flush *flush = task->owner;
+	struct lun_flush *flush = task->owner;
 	struct dsm_outcome outcome;
 
 	task_read_outcome(result, &outcome);
 	flush->task = NULL;
 	task_free(task);
-	if (result->outcome != PLANE_OUTCOME_ANSWERED)
+	if (result->outcome != PLANE_OUTCOME_RESPONSE)
 		fail(flush, "the unit did not answer");
 	else if (result->status == SCSI_GOOD || is_unknown_command(&outcome.sense))
-		ask_who(flush);
+		verify_wwid(flush);
 	else
 		fail(flush, "the unit refused it");
 }
 
 static const struct task_ops flush_ops = { .step = on_flushed };
 
-static bool works(const struct path *path)
+static bool is_working(const struct path *path)
 {
 	return path && path->nexus->number != 0 && path_carries_io(path);
 }
@@ -91,7 +91,7 @@ static const struct path *choose_path(const struct map *map, uint32_t last_id)
 	bool passed = false;
 
 	list_for_each(path, &map->paths, in_map) {
-		if (works(path) && path->doubts >= path->nexus->doubts) {
+		if (is_working(path) && path->doubts >= path->nexus->doubts) {
 			if (passed)
 				return path;
 			first = first ? first : path;
@@ -101,7 +101,7 @@ static const struct path *choose_path(const struct map *map, uint32_t last_id)
 	return first;
 }
 
-static void send_flush(struct unit_flush *flush, const struct map *map)
+static void send_flush(struct lun_flush *flush, const struct map *map)
 {
 	const uint64_t now_ms = manager_now_ms(flush->manager);
 	const struct path *path = choose_path(map, flush->path_id);
@@ -125,29 +125,29 @@ static void send_flush(struct unit_flush *flush, const struct map *map)
  * Enforces the deadline here, because the data plane can take much longer than the timeout to fail
  * a command.
  */
-static bool may_be_answered(const struct unit_flush *flush, const struct map *map)
+static bool is_attempt_pending(const struct lun_flush *flush, const struct map *map)
 {
-	return (flush->task || flush->question != 0) && map && works(map_path(map, flush->path_id)) &&
+	return (flush->task || flush->question != 0) && map && is_working(map_path(map, flush->path_id)) &&
 	       manager_now_ms(flush->manager) < flush->answer_ms;
 }
 
-void unit_flush_try(struct unit_flush *flush)
+void lun_flush_try(struct lun_flush *flush)
 {
 	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id) : NULL;
-	struct path *asked = map && flush->question != 0 ? map_path(map, flush->path_id) : NULL;
+	struct path *path_to_verify = map && flush->question != 0 ? map_path(map, flush->path_id) : NULL;
 
-	if (asked && asked->inquiries >= flush->question) {
+	if (path_to_verify && path_to_verify->inquiries >= flush->question) {
 		succeed(flush);
 		return;
 	}
-	if (may_be_answered(flush, map)) {
-		if (asked)
-			path_ask(asked);
+	if (is_attempt_pending(flush, map)) {
+		if (path_to_verify)
+			path_check_now(path_to_verify);
 		flush->tried(flush, true);
 		return;
 	}
-	unit_flush_stop(flush);
-	if (!(map ? unit_has_cache(map) : flush->has_cache)) {
+	lun_flush_stop(flush);
+	if (!(map ? lun_has_write_cache(map) : flush->has_cache)) {
 		succeed(flush);
 	} else if (!map) {
 		note(flush, "no path leads to it");
@@ -159,7 +159,7 @@ void unit_flush_try(struct unit_flush *flush)
 	}
 }
 
-void unit_flush_stop(struct unit_flush *flush)
+void lun_flush_stop(struct lun_flush *flush)
 {
 	flush->question = 0;
 	if (flush->task)

@@ -7,7 +7,7 @@
 #include "maps.h"
 
 /** The owner zeroes this, and sets ->manager, ->map_id, ->has_cache, ->deadline_ms and ->tried. */
-struct unit_flush {
+struct lun_flush {
 	struct manager *manager;
 	uint32_t map_id;      /* 0, or the ID of a freed map: the LUN has no path */
 	bool has_cache;       /* used if there is no map; see lun_has_write_cache() */
@@ -17,7 +17,7 @@ struct unit_flush {
 	 * If @again is true, the flush is unfinished and has time left: the owner must call
 	 * lun_flush_try() later. The callback may free @flush.
 	 */
-	void (*tried)(struct unit_flush *flush, bool again);
+	void (*tried)(struct lun_flush *flush, bool again);
 	struct task *task;    /* the running SYNCHRONIZE CACHE, or NULL */
 	uint32_t path_id;     /* path of the last attempt; 0: there was none */
 	uint64_t answer_ms;   /* deadline of the last attempt */
@@ -26,12 +26,12 @@ struct unit_flush {
 };
 
 /** Returns whether acknowledged writes may exist only in the LUN's volatile cache. */
-bool unit_has_cache(const struct map *map);
+bool lun_has_write_cache(const struct map *map);
 /**
  * lun_flush_try - start an attempt, or check on the running one.
  *
  * Calls ->tried() before it returns, and again when the LUN responds. Never blocks.
  */
-void unit_flush_try(struct unit_flush *flush);
+void lun_flush_try(struct lun_flush *flush);
 /** lun_flush_stop - stop calling ->tried(). An outstanding command is orphaned. */
-void unit_flush_stop(struct unit_flush *flush);
+void lun_flush_stop(struct lun_flush *flush);

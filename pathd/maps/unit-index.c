@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 
-static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[UNIT_KEYS_MAX])
+static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[LUN_INDEX_KEYS_MAX])
 {
 	size_t count = 0;
 
@@ -21,41 +21,41 @@ static size_t hashes_of(const struct dsm_identity *identity, uint64_t hashes[UNI
 	return count;
 }
 
-bool unit_index_put(struct hash *index, struct unit_keys **keys,
+bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
 		    const struct dsm_identity *identity, void *owner)
 {
-	uint64_t hashes[UNIT_KEYS_MAX];
+	uint64_t hashes[LUN_INDEX_KEYS_MAX];
 	const size_t count = hashes_of(identity, hashes);
-	struct unit_keys *anew = malloc(sizeof(*anew) + count * sizeof(anew->key[0]));
+	struct lun_index_keys *new_keys = malloc(sizeof(*new_keys) + count * sizeof(new_keys->key[0]));
 
-	unit_index_remove(index, keys);
-	if (!anew)
+	lun_index_remove(index, keys);
+	if (!new_keys)
 		return false;
-	*keys = anew;
-	anew->owner = owner;
-	anew->count = count;
+	*keys = new_keys;
+	new_keys->owner = owner;
+	new_keys->count = count;
 	for (size_t i = 0; i < count; i++) {
-		anew->key[i].keys = anew;
-		hash_put(index, &anew->key[i].node, hashes[i]);
+		new_keys->key[i].keys = new_keys;
+		hash_put(index, &new_keys->key[i].node, hashes[i]);
 	}
 	return true;
 }
 
-void unit_index_remove(struct hash *index, struct unit_keys **keys)
+void lun_index_remove(struct hash *index, struct lun_index_keys **keys)
 {
 	for (size_t i = 0; *keys && i < (*keys)->count; i++)
 		hash_remove(index, &(*keys)->key[i].node);
 	free(take(*keys));
 }
 
-void *unit_walk_next(struct unit_walk *walk)
+void *lun_index_next(struct lun_index_iter *walk)
 {
-	uint64_t hashes[UNIT_KEYS_MAX];
+	uint64_t hashes[LUN_INDEX_KEYS_MAX];
 	const size_t count = hashes_of(walk->identity, hashes);
 
 	if (walk->node)
 		walk->node = hash_next(walk->node);
 	while (!walk->node && walk->next < count)
 		walk->node = hash_first(walk->index, hashes[walk->next++]);
-	return walk->node ? container_of(walk->node, struct unit_key, node)->keys->owner : NULL;
+	return walk->node ? container_of(walk->node, struct lun_index_key, node)->keys->owner : NULL;
 }

@@ -9,18 +9,18 @@
 #include "pathd/dsm-identity.h"
 #include "pathd/state/hash.h"
 
-#define UNIT_KEYS_MAX (DSM_DESIGNATORS_MAX + 1)
+#define LUN_INDEX_KEYS_MAX (DSM_DESIGNATORS_MAX + 1)
 
-struct unit_key {
+struct lun_index_key {
 	struct hash_node node;
-	struct unit_keys *keys;
+	struct lun_index_keys *keys;
 };
 
 /** All keys under which one LUN is indexed. */
-struct unit_keys {
+struct lun_index_keys {
 	void *owner;
 	size_t count;
-	struct unit_key key[];
+	struct lun_index_key key[];
 };
 
 /**
@@ -29,13 +29,13 @@ struct unit_keys {
  *
  * Returns false if out of memory. The LUN is then not in the index.
  */
-bool unit_index_put(struct hash *index, struct unit_keys **keys,
+bool lun_index_put(struct hash *index, struct lun_index_keys **keys,
 		    const struct dsm_identity *identity, void *owner);
 /** Removes a LUN from the index. Does nothing if *@keys is NULL. */
-void unit_index_remove(struct hash *index, struct unit_keys **keys);
+void lun_index_remove(struct hash *index, struct lun_index_keys **keys);
 
 /** Iterates over the LUNs that share an identifier with ->identity. Zero the private members. */
-struct unit_walk {
+struct lun_index_iter {
 	const struct hash *index;
 	const struct dsm_identity *identity;
 	size_t next;            /* private */
@@ -45,4 +45,4 @@ struct unit_walk {
 /**
  * Returns the next owner, or NULL at the end. An owner is returned once for each shared identifier.
  */
-void *unit_walk_next(struct unit_walk *walk);
+void *lun_index_next(struct lun_index_iter *walk);

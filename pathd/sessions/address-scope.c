@@ -36,7 +36,7 @@ void address_localize(struct iscsi_address *address, const struct iscsi_address 
  * Returns true for a loopback address that a remote portal reported. It is valid if it was added
  * manually or reported by a portal on this host.
  */
-static bool is_others_loopback(const struct target *target, const struct iscsi_address *address)
+static bool is_remote_loopback(const struct target *target, const struct iscsi_address *address)
 {
 	const struct target_instance *instance;
 
@@ -50,10 +50,10 @@ static bool is_others_loopback(const struct target *target, const struct iscsi_a
 	return true;
 }
 
-const char *address_obstacle(const struct target *target, const struct iscsi_address *address,
+const char *address_unusable_reason(const struct target *target, const struct iscsi_address *address,
 			     bool bound)
 {
 	if (!bound && !strchr(address->host, '%') && is_link_local(address))
 		return "link-local, and nothing tells on which interface";
-	return is_others_loopback(target, address) ? "the target's own loopback" : NULL;
+	return is_remote_loopback(target, address) ? "the target's own loopback" : NULL;
 }

@@ -31,25 +31,25 @@ void admission_request_init(struct admission_request *request, unsigned int *tar
 	list_init(&request->node);
 }
 
-static bool has_place(const struct admission *admission, const struct admission_request *request)
+static bool is_within_limits(const struct admission *admission, const struct admission_request *request)
 {
 	return admission->running < admission->limit &&
 	       (!request->target_running || *request->target_running < admission->target_limit);
 }
 
-static struct admission_request *next_in(const struct admission *admission,
-					 const struct list *line)
+static struct admission_request *next_grantable(const struct admission *admission,
+					 const struct list *queue)
 {
 	struct admission_request *request;
 
-	list_for_each(request, line, node)
-		if (has_place(admission, request))
+	list_for_each(request, queue, node)
+		if (is_within_limits(admission, request))
 			return request;
 	return NULL;
 }
 
 /* granted() may acquire or release requests, so the search restarts after each grant. */
-static void pump(struct admission *admission)
+static void grant_requests(struct admission *admission)
 {
 	struct admission_request *request;
 
@@ -57,9 +57,9 @@ static void pump(struct admission *admission)
 		return;
 	admission->pumping = true;
 	while (admission->running < admission->limit) {
-		request = next_in(admission, &admission->urgent);
+		request = next_grantable(admission, &admission->urgent);
 		if (!request)
-			request = next_in(admission, &admission->waiting);
+			request = next_grantable(admission, &admission->waiting);
 		if (!request)
 			break;
 		list_remove(&request->node);
@@ -72,15 +72,15 @@ static void pump(struct admission *admission)
 	admission->pumping = false;
 }
 
-void admission_ask(struct admission *admission, struct admission_request *request, bool urgent)
+void admission_acquire(struct admission *admission, struct admission_request *request, bool urgent)
 {
 	assert(request->state == ADMISSION_IDLE);
 	request->state = ADMISSION_WAITING;
 	list_append(urgent ? &admission->urgent : &admission->waiting, &request->node);
-	pump(admission);
+	grant_requests(admission);
 }
 
-void admission_give(struct admission *admission, struct admission_request *request)
+void admission_release(struct admission *admission, struct admission_request *request)
 {
 	switch (request->state) {
 	case ADMISSION_IDLE:
@@ -96,5 +96,5 @@ void admission_give(struct admission *admission, struct admission_request *reque
 		break;
 	}
 	request->state = ADMISSION_IDLE;
-	pump(admission);
+	grant_requests(admission);
 }

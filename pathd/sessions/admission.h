@@ -41,10 +41,10 @@ void admission_request_init(struct admission_request *request, unsigned int *tar
  * admission_acquire - queue @request. granted() runs when the limits allow, possibly before this
  * call returns.
  */
-void admission_ask(struct admission *admission, struct admission_request *request, bool urgent);
+void admission_acquire(struct admission *admission, struct admission_request *request, bool urgent);
 
 /**
  * admission_release - release a granted request or cancel a queued one. Does nothing if @request is
  * idle.
  */
-void admission_give(struct admission *admission, struct admission_request *request);
+void admission_release(struct admission *admission, struct admission_request *request);

@@ -23,11 +23,11 @@
 #define MANAGEMENT_MS 1000    /* unused, because no command is aborted here */
 
 /** The progress of one LUN. */
-enum asked { ASKED_WAITING, ASKED_OUT, ASKED_ASLEEP, ASKED_TOLD };
+enum lun_state { LUN_READY_TO_SEND, LUN_OUTSTANDING, LUN_RETRY_WAIT, LUN_REPORTED };
 
-struct question {
+struct lun_job {
 	uint64_t lun;
-	enum asked asked;
+	enum lun_state lun_state;
 	struct dsm_barrier machine;
 	uint8_t page[DSM_BARRIER_PAGE_BYTES]; /* INQUIRY data that identifies the LUN */
 };
@@ -42,7 +42,7 @@ struct barrier {
 	uint8_t data[DSM_BARRIER_DATA_MAX]; /* read buffer; its content is ignored */
 	size_t left;                        /* LUNs not yet reported */
 	size_t count;
-	struct question questions[];
+	struct lun_job lun_jobs[];
 };
 
 void barrier_cancel(struct barrier *barrier)
@@ -89,72 +89,72 @@ static int send_all(struct barrier *barrier, struct fault *fault)
 
 /* ---- per-LUN commands ---- */
 
-static void tell_unit(struct barrier *barrier, struct question *question,
+static void report_lun(struct barrier *barrier, struct lun_job *lun_job,
 		      const struct fault *fault)
 {
-	question->asked = ASKED_TOLD;
+	lun_job->lun_state = LUN_REPORTED;
 	barrier->left--;
-	barrier->events->unit(barrier->owner, question->lun, fault);
+	barrier->events->unit(barrier->owner, lun_job->lun, fault);
 }
 
 /* Returns true if the current command is the barrier read itself, whose data is irrelevant. */
-static bool reads_block(const struct question *question)
+static bool reads_block(const struct lun_job *lun_job)
 {
-	return question->machine.command.data_in_length > sizeof(question->page);
+	return lun_job->machine.command.data_in_length > sizeof(lun_job->page);
 }
 
-static void send_command(struct barrier *barrier, struct question *question)
+static void send_command(struct barrier *barrier, struct lun_job *lun_job)
 {
-	const struct dsm_probe_command *from = &question->machine.command;
-	const struct iovec data = { reads_block(question) ? barrier->data : question->page,
+	const struct dsm_probe_command *from = &lun_job->machine.command;
+	const struct iovec data = { reads_block(lun_job) ? barrier->data : lun_job->page,
 				    from->data_in_length };
 	const struct iscsi_command command = {
-		.lun = question->lun,
+		.lun = lun_job->lun,
 		.cdb = from->cdb,
 		.cdb_bytes = from->cdb_length,
 		.direction = from->data_in_length > 0 ? ISCSI_DIRECTION_READ : ISCSI_DIRECTION_NONE,
-		.attribute = question->machine.ordered ? ISCSI_ATTRIBUTE_ORDERED
+		.attribute = lun_job->machine.ordered ? ISCSI_ATTRIBUTE_ORDERED
 						       : ISCSI_ATTRIBUTE_SIMPLE,
 		.expected_bytes = from->data_in_length,
 		.data = &data,
 		.data_count = from->data_in_length > 0,
-		.cookie = question,
+		.cookie = lun_job,
 	};
 
 	if (iscsi_session_submit(barrier->session, &command, NULL) < 0)
 		return;
-	question->asked = ASKED_OUT;
-	barrier->events->out(barrier->owner, question->lun, true);
+	lun_job->lun_state = LUN_OUTSTANDING;
+	barrier->events->out(barrier->owner, lun_job->lun, true);
 }
 
-static void pause_question(struct barrier *barrier, struct question *question)
+static void wait_for_retry(struct barrier *barrier, struct lun_job *lun_job)
 {
-	question->asked = ASKED_ASLEEP;
-	barrier->events->out(barrier->owner, question->lun, false);
+	lun_job->lun_state = LUN_RETRY_WAIT;
+	barrier->events->out(barrier->owner, lun_job->lun, false);
 }
 
-static void step(struct barrier *barrier, struct question *question,
+static void step(struct barrier *barrier, struct lun_job *lun_job,
 		 const struct dsm_probe_event *event)
 {
 	struct fault fault = { 0 };
-	const int action = dsm_barrier_handle(&question->machine, event, &fault);
+	const int action = dsm_barrier_handle(&lun_job->machine, event, &fault);
 
 	if (action == DSM_PROBE_SEND)
-		question->asked = ASKED_WAITING;
+		lun_job->lun_state = LUN_READY_TO_SEND;
 	else if (action == DSM_PROBE_SLEEP)
-		pause_question(barrier, question);
+		wait_for_retry(barrier, lun_job);
 	else if (action == DSM_PROBE_DONE)
-		tell_unit(barrier, question, NULL);
+		report_lun(barrier, lun_job, NULL);
 	else if (action < 0)
-		tell_unit(barrier, question, &fault);
+		report_lun(barrier, lun_job, &fault);
 }
 
-static void on_answer(struct barrier *barrier, const struct iscsi_task_result *result)
+static void on_response(struct barrier *barrier, const struct iscsi_task_result *result)
 {
-	struct question *question = result->cookie;
-	const bool answered = result->outcome == ISCSI_OUTCOME_ANSWERED ||
+	struct lun_job *lun_job = result->cookie;
+	const bool answered = result->outcome == ISCSI_OUTCOME_STATUS ||
 			      result->outcome == ISCSI_OUTCOME_DATA_MISSING ||
-			      (result->outcome == ISCSI_OUTCOME_DATA_DIGEST && reads_block(question));
+			      (result->outcome == ISCSI_OUTCOME_DATA_DIGEST && reads_block(lun_job));
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
 		.now_ms = now_ms(barrier),
@@ -162,32 +162,32 @@ static void on_answer(struct barrier *barrier, const struct iscsi_task_result *r
 			.transport = answered ? DSM_TRANSPORT_DELIVERED : DSM_TRANSPORT_REJECTED,
 			.status = result->status,
 		},
-		.data = question->page,
-		.data_length = MIN_OF(result->transferred_bytes, (uint32_t)sizeof(question->page)),
+		.data = lun_job->page,
+		.data_length = MIN_OF(result->transferred_bytes, (uint32_t)sizeof(lun_job->page)),
 	};
 
 	scsi_sense_decode(result->sense, result->sense_bytes, &event.outcome.sense);
-	step(barrier, question, &event);
+	step(barrier, lun_job, &event);
 }
 
 /*
  * Sends the commands whose retry delay has expired or that were waiting for a free slot. Returns
  * the time of the next retry.
  */
-static uint64_t ask(struct barrier *barrier)
+static uint64_t send_due_commands(struct barrier *barrier)
 {
 	const struct dsm_probe_event tick = { .kind = DSM_PROBE_TICK, .now_ms = now_ms(barrier) };
 	uint64_t next_ms = UINT64_MAX;
 
 	for (size_t i = 0; i < barrier->count; i++) {
-		struct question *question = &barrier->questions[i];
+		struct lun_job *lun_job = &barrier->lun_jobs[i];
 
-		if (question->asked == ASKED_ASLEEP)
-			step(barrier, question, &tick);
-		if (question->asked == ASKED_ASLEEP)
-			next_ms = MIN_OF(next_ms, question->machine.series.wake_ms);
-		if (question->asked == ASKED_WAITING && iscsi_session_room(barrier->session) > 0)
-			send_command(barrier, question);
+		if (lun_job->lun_state == LUN_RETRY_WAIT)
+			step(barrier, lun_job, &tick);
+		if (lun_job->lun_state == LUN_RETRY_WAIT)
+			next_ms = MIN_OF(next_ms, lun_job->machine.series.wake_ms);
+		if (lun_job->lun_state == LUN_READY_TO_SEND && iscsi_session_room(barrier->session) > 0)
+			send_command(barrier, lun_job);
 	}
 	return next_ms;
 }
@@ -197,10 +197,10 @@ static uint64_t ask(struct barrier *barrier)
 static void on_event(struct barrier *barrier, const struct iscsi_event *event)
 {
 	if (event->kind == ISCSI_EVENT_TASK_DONE)
-		on_answer(barrier, &event->task);
+		on_response(barrier, &event->task);
 }
 
-static int take_in(struct barrier *barrier, const uint8_t *bytes, size_t length,
+static int process_input(struct barrier *barrier, const uint8_t *bytes, size_t length,
 		   struct fault *fault)
 {
 	struct iscsi_event event = { .kind = ISCSI_EVENT_PONG };
@@ -226,7 +226,7 @@ static int receive_all(struct barrier *barrier, struct fault *fault)
 	int code;
 
 	while ((got = recv(barrier->fd, staging, sizeof(staging), MSG_DONTWAIT)) > 0) {
-		code = take_in(barrier, staging, (size_t)got, fault);
+		code = process_input(barrier, staging, (size_t)got, fault);
 		if (code < 0)
 			return code;
 	}
@@ -237,7 +237,7 @@ static int receive_all(struct barrier *barrier, struct fault *fault)
 	return 0;
 }
 
-static int look_at_time(struct barrier *barrier, struct fault *fault)
+static int run_timers(struct barrier *barrier, struct fault *fault)
 {
 	struct iscsi_event event;
 	int code;
@@ -251,7 +251,7 @@ static int look_at_time(struct barrier *barrier, struct fault *fault)
 	return 0;
 }
 
-static void end(struct barrier *barrier, const struct fault *fault)
+static void finish(struct barrier *barrier, const struct fault *fault)
 {
 	const struct barrier_events *events = barrier->events;
 	void *owner = barrier->owner;
@@ -260,16 +260,16 @@ static void end(struct barrier *barrier, const struct fault *fault)
 	events->ended(owner, fault);
 }
 
-static void turn(struct barrier *barrier)
+static void run_once(struct barrier *barrier)
 {
 	struct fault fault = { 0 };
 	uint64_t next_ms = 0;
 	int code = receive_all(barrier, &fault);
 
 	if (code == 0 && barrier->left > 0)
-		next_ms = ask(barrier);
+		next_ms = send_due_commands(barrier);
 	if (code == 0 && barrier->left > 0)
-		code = look_at_time(barrier, &fault);
+		code = run_timers(barrier, &fault);
 	/*
 	 * The target reads the Logout Request before it sees the close. The response is not needed.
 	 */
@@ -278,11 +278,11 @@ static void turn(struct barrier *barrier)
 	if (code == 0)
 		code = send_all(barrier, &fault);
 	if (barrier->left == 0) {
-		end(barrier, NULL);
+		finish(barrier, NULL);
 		return;
 	}
 	if (code < 0) {
-		end(barrier, &fault);
+		finish(barrier, &fault);
 		return;
 	}
 	timer_set(barrier->timer,
@@ -291,36 +291,36 @@ static void turn(struct barrier *barrier)
 
 static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
-	turn(owner);
+	run_once(owner);
 	return 0;
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	turn(owner);
+	run_once(owner);
 	return 0;
 }
 
 /* ---- setup ---- */
 
-static void prepare_questions(struct barrier *barrier, const struct barrier_unit *units,
+static void init_lun_jobs(struct barrier *barrier, const struct barrier_lun *units,
 			      size_t count, uint64_t at_ms)
 {
 	const struct dsm_probe_event start = { .kind = DSM_PROBE_START, .now_ms = at_ms };
 
 	for (size_t i = 0; i < count; i++) {
-		struct question *question = &barrier->questions[i];
+		struct lun_job *lun_job = &barrier->lun_jobs[i];
 
-		question->lun = units[i].lun;
-		dsm_barrier_init(&question->machine, units[i].block_bytes);
-		dsm_barrier_handle(&question->machine, &start, NULL);
+		lun_job->lun = units[i].lun;
+		dsm_barrier_init(&lun_job->machine, units[i].block_bytes);
+		dsm_barrier_handle(&lun_job->machine, &start, NULL);
 	}
 	barrier->count = count;
 	barrier->left = count;
 }
 
 int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
-		  const struct barrier_unit *units, size_t count, uint32_t silence_ms,
+		  const struct barrier_lun *units, size_t count, uint32_t timeout_ms,
 		  const struct barrier_events *events, void *owner, struct barrier **out,
 		  struct fault *fault)
 {
@@ -328,12 +328,12 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 		.slots = SLOTS_MAX,
 		.cdb_bytes_max = SCSI_CDB_SIZE,
 		.timers = {
-			.path_timeout_ms = silence_ms,
-			.nop_interval_ms = silence_ms,
+			.path_timeout_ms = timeout_ms,
+			.nop_interval_ms = timeout_ms,
 			.management_timeout_ms = MANAGEMENT_MS,
 		},
 	};
-	struct barrier *barrier = calloc(1, sizeof(*barrier) + count * sizeof(struct question));
+	struct barrier *barrier = calloc(1, sizeof(*barrier) + count * sizeof(struct lun_job));
 	int code;
 
 	if (!barrier) {
@@ -352,7 +352,7 @@ int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated 
 		barrier_cancel(barrier);
 		return code;
 	}
-	prepare_questions(barrier, units, count, loop_now_ms(event));
+	init_lun_jobs(barrier, units, count, loop_now_ms(event));
 	timer_set(barrier->timer, 0);
 	*out = barrier;
 	return 0;

@@ -19,7 +19,7 @@ struct iscsi_negotiated;
 struct sd_event;
 
 /** A LUN that may have unfinished writes from the failed session. */
-struct barrier_unit {
+struct barrier_lun {
 	uint64_t lun;
 	uint32_t block_bytes; /* 0: unknown */
 };
@@ -53,7 +53,7 @@ struct barrier_events {
  * callback runs before this function returns.
  */
 int barrier_start(struct sd_event *event, int fd, const struct iscsi_negotiated *negotiated,
-		  const struct barrier_unit *units, size_t count, uint32_t silence_ms,
+		  const struct barrier_lun *units, size_t count, uint32_t timeout_ms,
 		  const struct barrier_events *events, void *owner, struct barrier **out,
 		  struct fault *fault);
 

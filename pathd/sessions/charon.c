@@ -16,23 +16,23 @@
 
 /* time for three IKE attempts; restarting is faster than its growing backoff */
 #define EXCHANGE_MS "14000"
-#define TALK_MS 20000       /* EXCHANGE_MS plus time for the other steps */
-#define ANSWER_MAX 16384    /* our limit; the longest packet is a log line */
+#define TOTAL_TIMEOUT_MS 20000       /* EXCHANGE_MS plus time for the other steps */
+#define RESPONSE_MAX 16384    /* our limit; the longest packet is a log line */
 #define NAME_SIZE (2 * INET6_ADDRSTRLEN + 16)
 
 enum step {
-	STEP_END_OLD,
+	STEP_TERMINATE_OLD,
 	STEP_LOAD_KEY,
 	STEP_LOAD_CONNECTION,
-	STEP_HEAR_LOG,
+	STEP_SUBSCRIBE_LOG,
 	STEP_INITIATE, /* last step of a successful negotiation; the rest clean up */
-	STEP_END,
+	STEP_TERMINATE,
 	STEP_UNLOAD_CONNECTION, /* this and STEP_TERMINATE run once per source */
 	STEP_UNLOAD_KEY,
 };
 
 /** Allocated in memory that is excluded from core dumps. */
-struct charon_talk {
+struct charon_exchange {
 	int fd;
 	sd_event_source *io;
 	sd_event_source *timer;
@@ -45,8 +45,8 @@ struct charon_talk {
 	const struct refusal *refusal; /* cause found in charon's log, or NULL */
 	struct fault fault;
 	struct vici_packet request;
-	size_t have;
-	uint8_t answer[ANSWER_MAX];
+	size_t received;
+	uint8_t response[RESPONSE_MAX];
 };
 
 /*
@@ -116,19 +116,19 @@ static void put_child(struct vici_packet *request, const char *name, const union
 	vici_close_section(request);
 }
 
-static void encode_step(struct charon_talk *talk)
+static void encode_step(struct charon_exchange *exchange)
 {
-	struct vici_packet *request = &talk->request;
+	struct vici_packet *request = &exchange->request;
 	char source[INET6_ADDRSTRLEN] = "", portal[INET6_ADDRSTRLEN];
 	char name[NAME_SIZE], key_name[NAME_SIZE];
 
-	if (talk->sources.count > 0)
-		host_text(&talk->sources.all[talk->sources.count - 1], source);
-	snprintf(key_name, sizeof(key_name), "pathd-%s", host_text(&talk->portal, portal));
+	if (exchange->sources.count > 0)
+		host_text(&exchange->sources.all[exchange->sources.count - 1], source);
+	snprintf(key_name, sizeof(key_name), "pathd-%s", host_text(&exchange->portal, portal));
 	snprintf(name, sizeof(name), "pathd-%s-from-%s", portal, source);
-	switch (talk->step) {
-	case STEP_END_OLD:
-	case STEP_END:
+	switch (exchange->step) {
+	case STEP_TERMINATE_OLD:
+	case STEP_TERMINATE:
 		vici_begin(request, VICI_REQUEST, "terminate");
 		vici_put(request, "ike", name);
 		vici_put(request, "force", "yes"); /* the peer may not respond */
@@ -137,7 +137,7 @@ static void encode_step(struct charon_talk *talk)
 		vici_begin(request, VICI_REQUEST, "load-shared");
 		vici_put(request, "id", key_name);
 		vici_put(request, "type", "IKE");
-		vici_put_bytes(request, "data", talk->key.bytes, talk->key.length);
+		vici_put_bytes(request, "data", exchange->key.bytes, exchange->key.length);
 		vici_put_list(request, "owners", portal);
 		break;
 	case STEP_LOAD_CONNECTION:
@@ -149,10 +149,10 @@ static void encode_step(struct charon_talk *talk)
 		vici_put_list(request, "remote_addrs", portal);
 		put_side(request, "local", source);
 		put_side(request, "remote", portal);
-		put_child(request, name, &talk->portal);
+		put_child(request, name, &exchange->portal);
 		vici_close_section(request);
 		break;
-	case STEP_HEAR_LOG:
+	case STEP_SUBSCRIBE_LOG:
 		vici_begin(request, VICI_REGISTER, "control-log");
 		break;
 	case STEP_INITIATE:
@@ -172,146 +172,146 @@ static void encode_step(struct charon_talk *talk)
 	}
 }
 
-static int lose(struct fault *fault, int error)
+static int fail_no_daemon(struct fault *fault, int error)
 {
-	return fault_because(fault, CAUSE_IPSEC_NO_DAEMON, -ENOLINK,
+	return fault_set_cause(fault, CAUSE_IPSEC_NO_DAEMON, -ENOLINK,
 			     "IPsec needs strongSwan's key daemon, which does not answer at " CHARON_SOCKET ": %s",
 			     strerror(error));
 }
 
 /* Only one small request is outstanding at a time, so it always fits into the socket buffer. */
-static int ask(struct charon_talk *talk, enum step step, struct fault *fault)
+static int send_request(struct charon_exchange *exchange, enum step step, struct fault *fault)
 {
-	talk->step = step;
-	encode_step(talk);
-	if (send(talk->fd, talk->request.bytes, talk->request.size, MSG_NOSIGNAL) != (ssize_t)talk->request.size)
-		return lose(fault, errno);
+	exchange->step = step;
+	encode_step(exchange);
+	if (send(exchange->fd, exchange->request.bytes, exchange->request.size, MSG_NOSIGNAL) != (ssize_t)exchange->request.size)
+		return fail_no_daemon(fault, errno);
 	return 0;
 }
 
 /* ---- responses ---- */
 
-static void note_failure(struct charon_talk *talk, const uint8_t *bytes, size_t size)
+static void note_failure(struct charon_exchange *exchange, const uint8_t *bytes, size_t size)
 {
 	static const char late[] = "not established after";
 
-	if (talk->refusal)
-		fault_because(&talk->fault, talk->refusal->cause, -EPROTO, "%s", talk->refusal->text);
-	else if (talk->step != STEP_INITIATE)
-		fault_because(&talk->fault, CAUSE_IPSEC_FAILED, -EPROTO, "strongSwan does not take the %s",
-			      talk->step == STEP_LOAD_KEY ? "key" : "connection");
+	if (exchange->refusal)
+		fault_set_cause(&exchange->fault, exchange->refusal->cause, -EPROTO, "%s", exchange->refusal->text);
+	else if (exchange->step != STEP_INITIATE)
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO, "strongSwan does not take the %s",
+			      exchange->step == STEP_LOAD_KEY ? "key" : "connection");
 	else if (memmem(bytes, size, late, sizeof(late) - 1))
-		fault_because(&talk->fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT,
 			      "the portal's key daemon does not answer");
 	else
-		fault_because(&talk->fault, CAUSE_IPSEC_FAILED, -EPROTO, "no IPsec keys were agreed on");
+		fault_set_cause(&exchange->fault, CAUSE_IPSEC_FAILED, -EPROTO, "no IPsec keys were agreed on");
 }
 
 /*
  * Selects the next step, or returns false if there is none. Errors from terminating or unloading
  * are ignored, because the object may not exist.
  */
-static bool choose_next(struct charon_talk *talk, const uint8_t *bytes, size_t size, enum step *next)
+static bool choose_next(struct charon_exchange *exchange, const uint8_t *bytes, size_t size, enum step *next)
 {
-	*next = talk->step + 1;
-	switch (talk->step) {
+	*next = exchange->step + 1;
+	switch (exchange->step) {
 	case STEP_LOAD_KEY:
 	case STEP_LOAD_CONNECTION:
 	case STEP_INITIATE:
 		if (vici_is_success(bytes, size))
-			return talk->step != STEP_INITIATE;
-		note_failure(talk, bytes, size);
-		*next = STEP_END;
+			return exchange->step != STEP_INITIATE;
+		note_failure(exchange, bytes, size);
+		*next = STEP_TERMINATE;
 		break;
 	case STEP_UNLOAD_CONNECTION:
-		if (--talk->sources.count > 0)
-			*next = STEP_END;
+		if (--exchange->sources.count > 0)
+			*next = STEP_TERMINATE;
 		/* after a failed negotiation, other sources may need the key */
-		return talk->key.length == 0;
+		return exchange->key.length == 0;
 	case STEP_UNLOAD_KEY:
 		return false;
-	case STEP_END_OLD:
-	case STEP_HEAR_LOG:
-	case STEP_END:
+	case STEP_TERMINATE_OLD:
+	case STEP_SUBSCRIBE_LOG:
+	case STEP_TERMINATE:
 		break;
 	}
 	return true;
 }
 
-static bool take_packet(struct charon_talk *talk, const uint8_t *bytes, size_t size)
+static bool handle_packet(struct charon_exchange *exchange, const uint8_t *bytes, size_t size)
 {
 	enum step next;
 
 	if (size == 0 || bytes[0] != VICI_EVENT)
-		return choose_next(talk, bytes, size, &next) && ask(talk, next, &talk->fault) == 0;
-	for (size_t i = 0; i < ARRAY_SIZE(refusals) && !talk->refusal; i++)
+		return choose_next(exchange, bytes, size, &next) && send_request(exchange, next, &exchange->fault) == 0;
+	for (size_t i = 0; i < ARRAY_SIZE(refusals) && !exchange->refusal; i++)
 		if (memmem(bytes, size, refusals[i].logged, strlen(refusals[i].logged)))
-			talk->refusal = &refusals[i];
+			exchange->refusal = &refusals[i];
 	return true;
 }
 
 /* Returns false when the exchange has finished. */
-static bool take_packets(struct charon_talk *talk)
+static bool handle_packets(struct charon_exchange *exchange)
 {
-	while (talk->have >= VICI_LENGTH_BYTES) {
-		const size_t size = get_be32(talk->answer);
+	while (exchange->received >= VICI_LENGTH_BYTES) {
+		const size_t size = get_be32(exchange->response);
 
-		if (size > sizeof(talk->answer) - VICI_LENGTH_BYTES) {
-			lose(&talk->fault, EMSGSIZE);
+		if (size > sizeof(exchange->response) - VICI_LENGTH_BYTES) {
+			fail_no_daemon(&exchange->fault, EMSGSIZE);
 			return false;
 		}
-		if (talk->have < VICI_LENGTH_BYTES + size)
+		if (exchange->received < VICI_LENGTH_BYTES + size)
 			break;
-		if (!take_packet(talk, talk->answer + VICI_LENGTH_BYTES, size))
+		if (!handle_packet(exchange, exchange->response + VICI_LENGTH_BYTES, size))
 			return false;
-		talk->have -= VICI_LENGTH_BYTES + size;
-		memmove(talk->answer, talk->answer + VICI_LENGTH_BYTES + size, talk->have);
+		exchange->received -= VICI_LENGTH_BYTES + size;
+		memmove(exchange->response, exchange->response + VICI_LENGTH_BYTES + size, exchange->received);
 	}
 	return true;
 }
 
-static void finish(struct charon_talk *talk)
+static void finish(struct charon_exchange *exchange)
 {
-	talk->done(talk->owner, talk->fault.code < 0 ? &talk->fault : NULL);
-	charon_cancel(talk);
+	exchange->done(exchange->owner, exchange->fault.code < 0 ? &exchange->fault : NULL);
+	charon_cancel(exchange);
 }
 
 static int on_readable(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
-	struct charon_talk *talk = owner;
-	const ssize_t got = recv(fd, talk->answer + talk->have, sizeof(talk->answer) - talk->have, 0);
+	struct charon_exchange *exchange = owner;
+	const ssize_t got = recv(fd, exchange->response + exchange->received, sizeof(exchange->response) - exchange->received, 0);
 
 	if (got < 0 && (errno == EAGAIN || errno == EINTR))
 		return 0;
 	if (got <= 0)
-		lose(&talk->fault, got < 0 ? errno : ECONNRESET);
+		fail_no_daemon(&exchange->fault, got < 0 ? errno : ECONNRESET);
 	else
-		talk->have += (size_t)got;
-	if (got <= 0 || !take_packets(talk))
-		finish(talk);
+		exchange->received += (size_t)got;
+	if (got <= 0 || !handle_packets(exchange))
+		finish(exchange);
 	return 0;
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
-	struct charon_talk *talk = owner;
+	struct charon_exchange *exchange = owner;
 
-	if (talk->fault.code == 0)
-		lose(&talk->fault, ETIMEDOUT);
-	finish(talk);
+	if (exchange->fault.code == 0)
+		fail_no_daemon(&exchange->fault, ETIMEDOUT);
+	finish(exchange);
 	return 0;
 }
 
 /* ---- start and cancellation ---- */
 
-void charon_cancel(struct charon_talk *talk)
+void charon_cancel(struct charon_exchange *exchange)
 {
-	if (!talk)
+	if (!exchange)
 		return;
-	sd_event_source_disable_unref(talk->io);
-	sd_event_source_disable_unref(talk->timer);
-	closep(&talk->fd);
-	secret_memory_free(talk, sizeof(*talk));
+	sd_event_source_disable_unref(exchange->io);
+	sd_event_source_disable_unref(exchange->timer);
+	closep(&exchange->fd);
+	secret_memory_free(exchange, sizeof(*exchange));
 }
 
 /*
@@ -323,59 +323,59 @@ static bool is_absence(int error)
 	return error == ENOENT || error == ECONNREFUSED || error == EACCES;
 }
 
-static int dial(struct sd_event *event, struct charon_talk *talk, struct fault *fault)
+static int connect_socket(struct sd_event *event, struct charon_exchange *exchange, struct fault *fault)
 {
 	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = CHARON_SOCKET };
 
-	talk->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (talk->fd < 0 || connect(talk->fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-		return talk->key.length == 0 && is_absence(errno) ? CHARON_ABSENT : lose(fault, errno);
-	if (sd_event_add_io(event, &talk->io, talk->fd, EPOLLIN, on_readable, talk) < 0 ||
-	    timer_new(event, on_timer, talk, &talk->timer, NULL) < 0)
+	exchange->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (exchange->fd < 0 || connect(exchange->fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
+		return exchange->key.length == 0 && is_absence(errno) ? CHARON_ABSENT : fail_no_daemon(fault, errno);
+	if (sd_event_add_io(event, &exchange->io, exchange->fd, EPOLLIN, on_readable, exchange) < 0 ||
+	    timer_new(event, on_timer, exchange, &exchange->timer, NULL) < 0)
 		return fault_set(fault, -ENOMEM, "no memory to ask the key daemon");
-	timer_set(talk->timer, loop_now_ms(event) + TALK_MS);
+	timer_set(exchange->timer, loop_now_ms(event) + TOTAL_TIMEOUT_MS);
 	return 0;
 }
 
 static int start(struct sd_event *event, const struct xfrm_sources *sources,
 		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
-		 void *owner, struct charon_talk **out, struct fault *fault)
+		 void *owner, struct charon_exchange **out, struct fault *fault)
 {
-	const enum step first = key ? STEP_END_OLD : sources->count > 0 ? STEP_END : STEP_UNLOAD_KEY;
-	struct charon_talk *talk = secret_memory_new(sizeof(*talk));
+	const enum step first = key ? STEP_TERMINATE_OLD : sources->count > 0 ? STEP_TERMINATE : STEP_UNLOAD_KEY;
+	struct charon_exchange *exchange = secret_memory_new(sizeof(*exchange));
 	int code;
 
-	if (!talk)
+	if (!exchange)
 		return fault_set(fault, -ENOMEM, "no memory to ask the key daemon");
-	talk->done = done;
-	talk->owner = owner;
-	talk->sources = *sources;
-	talk->portal = *portal;
+	exchange->done = done;
+	exchange->owner = owner;
+	exchange->sources = *sources;
+	exchange->portal = *portal;
 	if (key)
-		talk->key = *key;
-	code = dial(event, talk, fault);
+		exchange->key = *key;
+	code = connect_socket(event, exchange, fault);
 	if (code == 0)
-		code = ask(talk, first, fault);
+		code = send_request(exchange, first, fault);
 	if (code != 0) {
-		charon_cancel(talk);
+		charon_cancel(exchange);
 		return code;
 	}
-	*out = talk;
+	*out = exchange;
 	return 0;
 }
 
-int charon_agree(struct sd_event *event, const union resolve_address *source,
+int charon_negotiate(struct sd_event *event, const union resolve_address *source,
 		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
-		 void *owner, struct charon_talk **out, struct fault *fault)
+		 void *owner, struct charon_exchange **out, struct fault *fault)
 {
 	const struct xfrm_sources sources = { .count = 1, .all = { *source } };
 
 	return start(event, &sources, portal, key, done, owner, out, fault);
 }
 
-int charon_forget(struct sd_event *event, const struct xfrm_sources *sources,
+int charon_unload(struct sd_event *event, const struct xfrm_sources *sources,
 		  const union resolve_address *portal, charon_done_fn done, void *owner,
-		  struct charon_talk **out, struct fault *fault)
+		  struct charon_exchange **out, struct fault *fault)
 {
 	return start(event, sources, portal, NULL, done, owner, out, fault);
 }

@@ -9,7 +9,7 @@
 #include "pathd/state/secrets.h"
 #include "pathd/state/xfrm.h"
 
-struct charon_talk;
+struct charon_exchange;
 struct sd_event;
 
 #ifndef CHARON_SOCKET
@@ -31,9 +31,9 @@ typedef void (*charon_done_fn)(void *owner, const struct fault *fault);
  * Uses IKEv2 and ESP in transport mode, for TCP to the port of @portal. Returns 0 and *out, or a
  * negative errno in @fault.
  */
-int charon_agree(struct sd_event *event, const union resolve_address *source,
+int charon_negotiate(struct sd_event *event, const union resolve_address *source,
 		 const union resolve_address *portal, const struct secret *key, charon_done_fn done,
-		 void *owner, struct charon_talk **out, struct fault *fault);
+		 void *owner, struct charon_exchange **out, struct fault *fault);
 
 /**
  * charon_unload - terminate and unload the connections from @sources to @portal, and unload the
@@ -41,9 +41,9 @@ int charon_agree(struct sd_event *event, const union resolve_address *source,
  *
  * Returns as charon_negotiate(), or CHARON_ABSENT, in which case @done is not called.
  */
-int charon_forget(struct sd_event *event, const struct xfrm_sources *sources,
+int charon_unload(struct sd_event *event, const struct xfrm_sources *sources,
 		  const union resolve_address *portal, charon_done_fn done, void *owner,
-		  struct charon_talk **out, struct fault *fault);
+		  struct charon_exchange **out, struct fault *fault);
 
 /** charon_cancel - abort the exchange without calling its callback. NULL is allowed. */
-void charon_cancel(struct charon_talk *talk);
+void charon_cancel(struct charon_exchange *exchange);

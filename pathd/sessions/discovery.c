@@ -42,7 +42,7 @@ void discovery_run_cancel(struct discovery_run *run)
 		free_run(run);
 }
 
-static void end_with(struct discovery_run *run, const struct fault *fault,
+static void finish(struct discovery_run *run, const struct fault *fault,
 		     enum iscsi_login_retry retry)
 {
 	run->done(run->owner, fault ? NULL : take(run->machine), retry, fault);
@@ -50,27 +50,27 @@ static void end_with(struct discovery_run *run, const struct fault *fault,
 }
 
 /* Handles the state machine's @action. Returns false if the run has finished and was freed. */
-static bool go_on(struct discovery_run *run, int action, const struct fault *fault)
+static bool handle_action(struct discovery_run *run, int action, const struct fault *fault)
 {
 	if (action < 0) {
-		end_with(run, fault, ISCSI_LOGIN_RETRY_SOON);
+		finish(run, fault, ISCSI_LOGIN_RETRY_SOON);
 		return false;
 	}
 	if (action == ISCSI_DISCOVERY_FINISH) {
-		end_with(run, NULL, ISCSI_LOGIN_RETRY_SOON);
+		finish(run, NULL, ISCSI_LOGIN_RETRY_SOON);
 		return false;
 	}
 	return true;
 }
 
 /* Handles a closed connection, which is not an error once the response is complete. */
-static void on_lost(struct discovery_run *run)
+static void on_disconnect(struct discovery_run *run)
 {
 	struct fault fault = { 0 };
 	const int action =
 		iscsi_discovery_tick(run->machine, true, loop_now_ms(run->event), &fault);
 
-	go_on(run, action, &fault);
+	handle_action(run, action, &fault);
 }
 
 static bool send_all(struct discovery_run *run, bool *lost)
@@ -93,7 +93,7 @@ static bool send_all(struct discovery_run *run, bool *lost)
 	}
 }
 
-static void move_bytes(struct discovery_run *run)
+static void transfer(struct discovery_run *run)
 {
 	uint8_t bytes[RECEIVE_BYTES];
 	bool blocked = false;
@@ -118,11 +118,11 @@ static void move_bytes(struct discovery_run *run)
 		}
 		action = iscsi_discovery_receive(run->machine, bytes, (size_t)got,
 						 loop_now_ms(run->event), &fault);
-		if (!go_on(run, action, &fault))
+		if (!handle_action(run, action, &fault))
 			return;
 	}
 	if (lost) {
-		on_lost(run);
+		on_disconnect(run);
 		return;
 	}
 	sd_event_source_set_io_events(run->io, blocked ? EPOLLIN : EPOLLOUT);
@@ -131,7 +131,7 @@ static void move_bytes(struct discovery_run *run)
 
 static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 {
-	move_bytes(owner);
+	transfer(owner);
 	return 0;
 }
 
@@ -142,7 +142,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	const int action =
 		iscsi_discovery_tick(run->machine, false, loop_now_ms(run->event), &fault);
 
-	if (go_on(run, action, &fault))
+	if (handle_action(run, action, &fault))
 		timer_set(run->timer, iscsi_discovery_deadline_ms(run->machine));
 	return 0;
 }
@@ -179,12 +179,12 @@ static void on_login(void *owner, const struct login_result *result)
 
 	run->login = NULL;
 	if (result->fault) {
-		end_with(run, result->fault, result->retry);
+		finish(run, result->fault, result->retry);
 		return;
 	}
 	run->fd = result->fd;
 	if (begin(run, result, &fault) < 0)
-		end_with(run, &fault, ISCSI_LOGIN_RETRY_SOON);
+		finish(run, &fault, ISCSI_LOGIN_RETRY_SOON);
 }
 
 int discovery_run_start(struct sd_event *event, struct pool *pool, const struct login_plan *plan,

@@ -18,7 +18,7 @@
 #include "sessions.h"
 
 /* Bits of session_previous.way: the previous settings that a login uses. */
-enum { CREDENTIALS = 1, NAME = 2, WAYS = 4 };
+enum { USE_OLD_CREDENTIALS = 1, USE_OLD_NAME = 2, COMBINATIONS = 4 };
 
 /* ---- credentials ---- */
 
@@ -26,24 +26,24 @@ enum { CREDENTIALS = 1, NAME = 2, WAYS = 4 };
  * If a fallback already exists, it is kept: the credentials set since then have never been
  * accepted, or it would have been discarded.
  */
-void former_remember(struct session *session, const struct store_options *options)
+void previous_credentials_save(struct session *session, const struct store_options *options)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 	const enum store_auth now = session->options->credentials.auth;
 
 	former->way = 0;
 	if (former->options && now == STORE_AUTH_MUTUAL &&
 	    former->options->credentials.auth != STORE_AUTH_MUTUAL)
-		former_forget(session);
+		previous_credentials_discard(session);
 	if (former->options || (now == STORE_AUTH_MUTUAL && options->credentials.auth != now))
 		return;
 	former->options = options_share(session->nexus.manager, options);
-	former_store(session);
+	previous_credentials_store(session);
 }
 
-void former_store(struct session *session)
+void previous_credentials_store(struct session *session)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 	struct manager *manager = session->nexus.manager;
 
 	if (!former->options)
@@ -53,16 +53,16 @@ void former_store(struct session *session)
 	login_put_row(session, former->login_id, former->options, true);
 }
 
-void former_forget(struct session *session)
+void previous_credentials_discard(struct session *session)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 	struct manager *manager = session->nexus.manager;
 
 	if (former->login_id != 0 && !manager->closing)
 		login_remove_row(manager, former->login_id);
 	options_unshare(take(former->options));
 	former->login_id = 0;
-	former->way &= ~CREDENTIALS;
+	former->way &= ~USE_OLD_CREDENTIALS;
 }
 
 static void set_options(struct session *session, const struct store_options *options)
@@ -76,7 +76,7 @@ static void set_options(struct session *session, const struct store_options *opt
 	login_store(session);
 }
 
-void former_on_target_secret(struct manager *manager, const struct secret_sealed *next)
+void previous_secret_on_change(struct manager *manager, const struct secret_sealed *next)
 {
 	const struct secret_sealed *now = node_target_secret(manager);
 	struct session *session;
@@ -92,17 +92,17 @@ void former_on_target_secret(struct manager *manager, const struct secret_sealed
 			continue;
 		options.credentials.target_secret = *now;
 		if (next->length > 0)
-			former_remember(session, &options);
+			previous_credentials_save(session, &options);
 		else
 			set_options(session, &options); /* keep the old default as its own secret */
 	}
 }
 
 /* The target may still use the secret that the file contained before the daemon started. */
-void former_recall(struct session *session)
+void previous_secret_restore(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
-	const struct secret_sealed *before = &manager->node.secret_before;
+	const struct secret_sealed *before = &manager->node.previous_target_secret;
 	struct store_options options;
 
 	memcpy(&options, session->options, sizeof(options));
@@ -111,24 +111,24 @@ void former_recall(struct session *session)
 	    secret_same(manager->setup.secret_key, before, node_target_secret(manager)))
 		return;
 	options.credentials.target_secret = *before;
-	former_remember(session, &options);
+	previous_credentials_save(session, &options);
 }
 
-enum store_auth former_auth(const struct session *session)
+enum store_auth previous_credentials_auth(const struct session *session)
 {
-	const struct session_former *former = &session->former;
+	const struct session_previous *former = &session->former;
 	const struct store_options *options =
-		former->way & CREDENTIALS ? former->options : session->options;
+		former->way & USE_OLD_CREDENTIALS ? former->options : session->options;
 
 	return options->credentials.auth;
 }
 
-void former_apply(const struct session *session, struct store_options *options)
+void previous_credentials_apply(const struct session *session, struct store_options *options)
 {
-	const struct session_former *former = &session->former;
+	const struct session_previous *former = &session->former;
 
 	memcpy(options, session->options, sizeof(*options));
-	if (former->way & CREDENTIALS)
+	if (former->way & USE_OLD_CREDENTIALS)
 		memcpy(&options->credentials, &former->options->credentials,
 		       sizeof(options->credentials));
 }
@@ -139,42 +139,42 @@ void former_apply(const struct session *session, struct store_options *options)
  * Returns true if a map uses the session's target. With @with_keys, only maps with a registration
  * count.
  */
-static bool has_units(const struct session *session, bool with_keys)
+static bool target_has_maps(const struct session *session, bool with_keys)
 {
 	const struct map_record *record;
 
 	list_for_each(record, &session->nexus.manager->map_records, node)
 		if ((!with_keys || record->reservation.intent == DSM_RESERVATION_IN) &&
-		    map_record_knows(record, session->target->name))
+		    map_record_has_target(record, session->target->name))
 			return true;
 	return false;
 }
 
-const char *former_name(const struct session *session)
+const char *previous_name_or_current(const struct session *session)
 {
 	return session->former.name ? session->former.name : session->identity.initiator_name;
 }
 
-int former_take_name(struct session *session, struct fault *fault)
+int previous_name_select(struct session *session, struct fault *fault)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 	const char *now = session->identity.initiator_name;
-	const char *name = former->way & NAME ? former->name :
+	const char *name = former->way & USE_OLD_NAME ? former->name :
 						options_initiator(session->nexus.manager, session->options);
 
 	/*
 	 * Do not rename during a drain or with registered keys: the target associates both with the
 	 * name.
 	 */
-	if (strcmp(name, now) == 0 || session->proof || session->identity.isid_pending ||
-	    has_units(session, true))
+	if (strcmp(name, now) == 0 || session->drain || session->identity.isid_pending ||
+	    target_has_maps(session, true))
 		return 0;
 	if (!former->name)
 		former->name = now;
 	return session_rename(session, name, fault);
 }
 
-static bool shows_units(const struct session *session)
+static bool has_verified_path(const struct session *session)
 {
 	const struct path *path;
 
@@ -184,27 +184,27 @@ static bool shows_units(const struct session *session)
 	return false;
 }
 
-static void end_told(struct session_former *former)
+static void rearm_warning(struct session_previous *former)
 {
 	if (!former->options && !former->name)
 		former->told = false;
 }
 
-bool former_on_settled(struct session *session)
+bool previous_name_on_settled(struct session *session)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 	struct manager *manager = session->nexus.manager;
 
 	if (!former->name || session->nexus.state != MANAGER_SESSION_UP ||
 	    strcmp(former->name, session->identity.initiator_name) == 0)
 		return true;
-	if (shows_units(session) || !has_units(session, false)) {
+	if (has_verified_path(session) || !target_has_maps(session, false)) {
 		former->name = NULL;
-		end_told(former);
+		rearm_warning(former);
 		login_store(session);
 		return true;
 	}
-	former->way = NAME;
+	former->way = USE_OLD_NAME;
 	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT,
 			former->told ? NULL :
 				       "it shows no units to the new name of this node, which logs in by the "
@@ -216,17 +216,17 @@ bool former_on_settled(struct session *session)
 
 /* ---- logins ---- */
 
-static bool has_way(const struct session *session, unsigned int way)
+static bool can_use_combination(const struct session *session, unsigned int way)
 {
-	const struct session_former *former = &session->former;
+	const struct session_previous *former = &session->former;
 
-	return (!(way & CREDENTIALS) || former->options) &&
-	       (!(way & NAME) || (former->name && !session->proof));
+	return (!(way & USE_OLD_CREDENTIALS) || former->options) &&
+	       (!(way & USE_OLD_NAME) || (former->name && !session->drain));
 }
 
-bool former_try(struct session *session, enum iscsi_login_retry retry, const struct fault *fault)
+bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry, const struct fault *fault)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 	const unsigned int refused = former->way;
 
 	/*
@@ -235,23 +235,23 @@ bool former_try(struct session *session, enum iscsi_login_retry retry, const str
 	 */
 	if (retry == ISCSI_LOGIN_RETRY_SOON && fault->code != -ECONNRESET)
 		return false;
-	while (++former->way < WAYS)
+	while (++former->way < COMBINATIONS)
 		/*
 		 * A target may report "not found" to an initiator name that is not in its access
 		 * list.
 		 */
-		if (has_way(session, former->way) &&
-		    (retry != ISCSI_LOGIN_RETRY_LATER || (former->way ^ refused) & NAME))
+		if (can_use_combination(session, former->way) &&
+		    (retry != ISCSI_LOGIN_RETRY_LATER || (former->way ^ refused) & USE_OLD_NAME))
 			return true;
 	former->way = 0;
 	return false;
 }
 
-static void tell(struct session *session)
+static void warn_fallback(struct session *session)
 {
-	struct session_former *former = &session->former;
-	const char *what = former->way == CREDENTIALS ? "credentials" :
-			   former->way == NAME	      ? "name of this node" :
+	struct session_previous *former = &session->former;
+	const char *what = former->way == USE_OLD_CREDENTIALS ? "credentials" :
+			   former->way == USE_OLD_NAME	      ? "name of this node" :
 							"name of this node, and new credentials";
 	char name[16];
 
@@ -259,19 +259,19 @@ static void tell(struct session *session)
 		return;
 	former->told = true;
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_tell(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
+	events_report(session->nexus.manager->events, EVENT_PREVIOUS_LOGIN_SETTINGS_USED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "session", name, NULL, NULL },
 		    "%s at %s refuses the new %s, and takes what was there before: change it there, too",
 		    session->target->name, session->identity.portal, what);
 }
 
-void former_on_login(struct session *session)
+void previous_credentials_on_login(struct session *session)
 {
-	struct session_former *former = &session->former;
+	struct session_previous *former = &session->former;
 
-	tell(session);
-	if (!(former->way & CREDENTIALS))
-		former_forget(session);
+	warn_fallback(session);
+	if (!(former->way & USE_OLD_CREDENTIALS))
+		previous_credentials_discard(session);
 	former->way = 0;
-	end_told(former);
+	rearm_warning(former);
 }

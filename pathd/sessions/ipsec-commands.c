@@ -39,10 +39,10 @@ static int read_address(const char *text, struct iscsi_address *out, union resol
 	return 0;
 }
 
-static int check_turn(const struct manager *manager, struct fault *fault)
+static int check_can_change(const struct manager *manager, struct fault *fault)
 {
 	if (manager->setup.early)
-		return fault_because(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
+		return fault_set_cause(fault, CAUSE_EARLY_DAEMON, -EAGAIN,
 				     "only the early daemon runs, which knows nothing of IPsec");
 	if (manager->ipsec_changing)
 		return fault_set(fault, -EALREADY, "another command changes IPsec at this moment");
@@ -58,8 +58,8 @@ static int check_sessions(const struct ipsec_portal *portal, const char *then, s
 	const struct session *session;
 
 	list_for_each(session, &portal->manager->sessions, node)
-		if (session->nexus.number != 0 && ipsec_concerns(portal, session))
-			return fault_because(fault, CAUSE_NEEDS_FORCE, -EBUSY,
+		if (session->nexus.number != 0 && ipsec_applies_to(portal, session))
+			return fault_set_cause(fault, CAUSE_NEEDS_FORCE, -EBUSY,
 					     "session %u is logged in there: it would be cut, and stay out until the "
 					     "portal %s", session->nexus.id, then);
 	return 0;
@@ -73,17 +73,17 @@ static void on_protection(struct ipsec_wait *wait, const struct xfrm_protection 
 	cleanup(freep) struct ipsec_change *change = container_of(wait, struct ipsec_change, wait);
 	const char *detail = "protected";
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct fault told;
+	struct fault prefixed;
 
 	if (fault) {
-		told = *fault;
-		fault_prefix(&told, "nothing goes there until this is mended");
+		prefixed = *fault;
+		fault_prefix(&prefixed, "nothing goes there until this is mended");
 	} else if (!protection->own) {
 		detail = change->stored.key.length > 0 ? "protected by others already: the key is kept, but not used" :
 							 "protected by others";
 	}
 	command_part(change->command, iscsi_address_format(&change->stored.address, false, name),
-		     fault ? NULL : detail, fault ? &told : NULL);
+		     fault ? NULL : detail, fault ? &prefixed : NULL);
 	command_release(change->command);
 }
 
@@ -123,7 +123,7 @@ static int check_system(const struct ipsec_portal *wanted, struct fault *fault)
 	list_for_each(session, &wanted->manager->sessions, node)
 		list_for_each(path, &session->nexus.paths, node)
 			if (path->map && map_record_is_system(wanted->manager, path->map->record) &&
-			    ipsec_concerns(wanted, session))
+			    ipsec_applies_to(wanted, session))
 				return fault_set(fault, -EINVAL,
 						 "the system itself is on map %s there: IPsec is for other portals",
 						 path->map->record->stored.name);
@@ -158,7 +158,7 @@ int manager_ipsec_add(struct manager *manager, const char *portal, const struct 
 
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
-	if (check_turn(manager, fault) < 0 || read_address(portal, &wanted.stored.address, &wanted.address, fault) < 0)
+	if (check_can_change(manager, fault) < 0 || read_address(portal, &wanted.stored.address, &wanted.address, fault) < 0)
 		return fault->code;
 	found = ipsec_find(manager, &wanted.address);
 	put.ipsec.address = found ? found->stored.address : wanted.stored.address;
@@ -187,7 +187,7 @@ static void drop_sessions(const struct ipsec_portal *portal)
 	struct session *session, *after;
 
 	list_for_each_safe(session, after, &portal->manager->sessions, node)
-		if (ipsec_concerns(portal, session))
+		if (ipsec_applies_to(portal, session))
 			manager_session_drop(portal->manager, session->nexus.id, NULL);
 }
 
@@ -199,8 +199,8 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	change->manager->ipsec_changing = false;
 	if (code < 0) {
 		portal->on_left = NULL;
-		portal->leaver = NULL;
-		ipsec_look(portal);
+		portal->teardown_owner = NULL;
+		ipsec_check(portal);
 		command_fail(change->command, fault);
 	} else {
 		removed_note(change->manager, NOUN, portal->name);
@@ -226,16 +226,16 @@ static void on_left(void *owner, const struct fault *fault)
 		on_removed(change, own.code, &own);
 }
 
-static int refuse_removal(struct manager *manager, const struct iscsi_address *address,
+static int reply_not_found(struct manager *manager, const struct iscsi_address *address,
 			  const struct manager_reply *reply, struct fault *fault)
 {
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	const struct ipsec_portal *portal;
 
 	list_for_each(portal, &manager->ipsec_portals, node)
-		removed_offer(&others, portal->name);
-	return removed_answer(manager, reply, NOUN, iscsi_address_format(address, false, name), &others,
+		removed_suggest(&others, portal->name);
+	return removed_reply(manager, reply, NOUN, iscsi_address_format(address, false, name), &others,
 			      CAUSE_OF_CODE, fault);
 }
 
@@ -248,16 +248,16 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
 
 	if (!change)
 		return fault_set(fault, -ENOMEM, "no memory for a command");
-	if (check_turn(manager, fault) < 0 || read_address(portal, &address, &numeric, fault) < 0)
+	if (check_can_change(manager, fault) < 0 || read_address(portal, &address, &numeric, fault) < 0)
 		return fault->code;
 	change->manager = manager;
 	change->portal = ipsec_find(manager, &numeric);
 	if (!change->portal)
-		return refuse_removal(manager, &address, reply, fault);
+		return reply_not_found(manager, &address, reply, fault);
 	if ((!force && check_sessions(change->portal, "takes plain text", fault) < 0) ||
 	    command_new(manager, reply, &change->command, fault) < 0)
 		return fault->code;
-	if (ipsec_leave(change->portal, on_left, change) < 0) {
+	if (ipsec_teardown(change->portal, on_left, change) < 0) {
 		command_drop(change->command);
 		return fault_set(fault, -ENOMEM, "no memory for a command");
 	}

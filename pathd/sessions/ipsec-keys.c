@@ -21,12 +21,12 @@
  * Our limit: after this long without a response, the keys are considered stale. A restarted portal
  * drops packets that use the old keys, and IKE would take minutes to notice.
  */
-#define DOUBT_MS 10000
+#define STALE_KEYS_MS 10000
 
 static const struct fault no_memory = { .code = -ENOMEM, .text = "no memory to look for IPsec" };
 
 /** An XFRM request to the kernel. Owned by the pool. */
-struct ipsec_look {
+struct ipsec_check {
 	struct pool_job job;
 	struct ipsec_portal *portal; /* NULL: the result is no longer needed */
 	union resolve_address address;
@@ -41,7 +41,7 @@ struct ipsec_look {
 /* ---- in the worker thread ---- */
 
 /* Connecting a datagram socket sends nothing. It only performs the route lookup. */
-static int find_source(struct ipsec_look *look)
+static int find_source(struct ipsec_check *look)
 {
 	cleanup(closep) int fd = socket(look->address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	socklen_t length = sizeof(look->source);
@@ -57,15 +57,15 @@ static int find_source(struct ipsec_look *look)
 
 static void find_protection(struct pool_job *job)
 {
-	struct ipsec_look *look = container_of(job, struct ipsec_look, job);
+	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
 
-	if (xfrm_guard(&look->address, true, &look->fault) >= 0 && find_source(look) == 0)
+	if (xfrm_set_drop_policy(&look->address, true, &look->fault) >= 0 && find_source(look) == 0)
 		xfrm_find(&look->source, &look->address, &look->protection, &look->fault);
 }
 
 static void find_sources(struct pool_job *job)
 {
-	struct ipsec_look *look = container_of(job, struct ipsec_look, job);
+	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
 
 	xfrm_own_sources(&look->address, &look->sources, &look->fault);
 }
@@ -73,19 +73,19 @@ static void find_sources(struct pool_job *job)
 /* The drop policy is removed last, so that a failed removal does not allow unencrypted traffic. */
 static void remove_policies(struct pool_job *job)
 {
-	struct ipsec_look *look = container_of(job, struct ipsec_look, job);
+	struct ipsec_check *look = container_of(job, struct ipsec_check, job);
 
 	if (xfrm_remove_own(&look->address, &look->fault) == 0)
-		xfrm_guard(&look->address, false, &look->fault);
+		xfrm_set_drop_policy(&look->address, false, &look->fault);
 }
 
 static int submit(struct ipsec_portal *portal, void (*run)(struct pool_job *), void (*done)(struct pool_job *))
 {
-	struct ipsec_look *look = calloc(1, sizeof(*look));
+	struct ipsec_check *look = calloc(1, sizeof(*look));
 
 	if (!look)
 		return -ENOMEM;
-	look->job = (struct pool_job){ .run = run, .done = done, .lane = POOL_LANE_ANY };
+	look->job = (struct pool_job){ .run = run, .done = done, .lane = POOL_QUEUE_ANY };
 	look->portal = portal;
 	look->address = portal->address;
 	strcpy(look->from, portal->run.from);
@@ -105,38 +105,38 @@ void ipsec_run_stop(struct ipsec_portal *portal)
 
 static void on_policies_removed(struct pool_job *job)
 {
-	cleanup(freep) struct ipsec_look *look = container_of(job, struct ipsec_look, job);
+	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
 	struct ipsec_portal *portal = look->portal;
 
 	if (!portal)
 		return;
 	portal->run.look = NULL;
-	portal->on_left(portal->leaver, look->fault.code < 0 ? &look->fault : NULL);
+	portal->on_left(portal->teardown_owner, look->fault.code < 0 ? &look->fault : NULL);
 }
 
 /*
  * An IKE daemon that is not running has nothing to unload. But if it was killed, its policies are
  * still in the kernel and must be removed here.
  */
-static void on_forgotten(void *owner, const struct fault *fault)
+static void on_unloaded(void *owner, const struct fault *fault)
 {
 	struct ipsec_portal *portal = owner;
-	struct fault told;
+	struct fault error;
 
 	portal->run.talk = NULL;
 	if (fault && portal->stored.key.length > 0) {
-		fault_set(&told, -EAGAIN,
+		fault_set(&error, -EAGAIN,
 			  "IPsec stays: strongSwan does not answer, and may have the key still; restart or end it, "
 			  "and try again");
-		portal->on_left(portal->leaver, &told);
+		portal->on_left(portal->teardown_owner, &error);
 	} else if (submit(portal, remove_policies, on_policies_removed) < 0) {
-		portal->on_left(portal->leaver, &no_memory);
+		portal->on_left(portal->teardown_owner, &no_memory);
 	}
 }
 
 static void on_sources_found(struct pool_job *job)
 {
-	cleanup(freep) struct ipsec_look *look = container_of(job, struct ipsec_look, job);
+	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
 	struct ipsec_portal *portal = look->portal;
 	struct fault fault;
 	int code;
@@ -145,16 +145,16 @@ static void on_sources_found(struct pool_job *job)
 		return;
 	portal->run.look = NULL;
 	if (look->fault.code < 0) {
-		portal->on_left(portal->leaver, &look->fault);
+		portal->on_left(portal->teardown_owner, &look->fault);
 		return;
 	}
-	code = charon_forget(portal->manager->setup.event, &look->sources, &portal->address, on_forgotten, portal,
+	code = charon_unload(portal->manager->setup.event, &look->sources, &portal->address, on_unloaded, portal,
 			     &portal->run.talk, &fault);
 	if (code != 0)
-		on_forgotten(portal, code == CHARON_ABSENT ? NULL : &fault);
+		on_unloaded(portal, code == CHARON_ABSENT ? NULL : &fault);
 }
 
-int ipsec_leave(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
+int ipsec_teardown(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
 		void *owner)
 {
 	/*
@@ -164,13 +164,13 @@ int ipsec_leave(struct ipsec_portal *portal, void (*on_left)(void *owner, const 
 	if (!portal->run.look && !portal->run.talk && submit(portal, find_sources, on_sources_found) < 0)
 		return -ENOMEM;
 	portal->on_left = on_left;
-	portal->leaver = owner;
+	portal->teardown_owner = owner;
 	return 0;
 }
 
 /* ---- finding protection ---- */
 
-static void on_looked(struct pool_job *job);
+static void on_policy_checked(struct pool_job *job);
 
 static int begin_run(struct ipsec_portal *portal, const char *from)
 {
@@ -178,43 +178,43 @@ static int begin_run(struct ipsec_portal *portal, const char *from)
 		return 0;
 	snprintf(portal->run.from, sizeof(portal->run.from), "%s", from);
 	portal->run.agreed = false;
-	return submit(portal, find_protection, on_looked);
+	return submit(portal, find_protection, on_policy_checked);
 }
 
 static void set_state(struct ipsec_portal *portal, enum ipsec_state state, const struct fault *fault)
 {
-	const bool is_news = state != portal->state || (fault && fault->cause != portal->fault.cause);
+	const bool changed = state != portal->state || (fault && fault->cause != portal->fault.cause);
 	const struct event_subject subject = { fault ? MANAGER_EVENT_WARNING : MANAGER_EVENT_INFO, "portal",
 					       portal->name, NULL, NULL };
 
 	portal->state = state;
 	if (fault)
 		portal->fault = *fault;
-	if (is_news && fault)
+	if (changed && fault)
 		events_emit(portal->manager->events, &subject, "nothing goes there: %s", fault->text);
-	else if (is_news)
+	else if (changed)
 		events_emit(portal->manager->events, &subject, "protected by IPsec%s",
-			    state == IPSEC_OTHERS ? " that others have set up" : "");
+			    state == IPSEC_EXTERNAL ? " that others have set up" : "");
 }
 
 /*
  * Completes the waiters for the current interface. A callback may cancel other waiters or wait
  * again.
  */
-static void answer(struct ipsec_portal *portal, const struct xfrm_protection *protection,
+static void complete_waiters(struct ipsec_portal *portal, const struct xfrm_protection *protection,
 		   const struct fault *fault)
 {
 	struct ipsec_wait *wait, *after;
-	struct list meant;
+	struct list matching;
 
-	list_init(&meant);
+	list_init(&matching);
 	list_for_each_safe(wait, after, &portal->waits, node)
 		if (strcmp(wait->from, portal->run.from) == 0) {
 			list_remove(&wait->node);
-			list_append(&meant, &wait->node);
+			list_append(&matching, &wait->node);
 		}
-	while (!list_empty(&meant)) {
-		wait = list_first(&meant, struct ipsec_wait, node);
+	while (!list_empty(&matching)) {
+		wait = list_first(&matching, struct ipsec_wait, node);
 		ipsec_wait_stop(wait);
 		wait->done(wait, protection, fault);
 	}
@@ -224,10 +224,10 @@ static void answer(struct ipsec_portal *portal, const struct xfrm_protection *pr
  * Starts a pending teardown, or serves the waiters for another interface. If memory runs out, they
  * time out.
  */
-static void go_on(struct ipsec_portal *portal)
+static void start_next_request(struct ipsec_portal *portal)
 {
 	if (portal->on_left && submit(portal, find_sources, on_sources_found) < 0)
-		portal->on_left(portal->leaver, &no_memory);
+		portal->on_left(portal->teardown_owner, &no_memory);
 	else if (!list_empty(&portal->waits))
 		begin_run(portal, list_first(&portal->waits, struct ipsec_wait, node)->from);
 }
@@ -235,12 +235,12 @@ static void go_on(struct ipsec_portal *portal)
 static void end_run(struct ipsec_portal *portal, const struct xfrm_protection *protection,
 		    const struct fault *fault)
 {
-	set_state(portal, fault ? IPSEC_FAILED : protection->own ? IPSEC_OWN : IPSEC_OTHERS, fault);
-	answer(portal, protection, fault);
-	go_on(portal);
+	set_state(portal, fault ? IPSEC_FAILED : protection->own ? IPSEC_OWN : IPSEC_EXTERNAL, fault);
+	complete_waiters(portal, protection, fault);
+	start_next_request(portal);
 }
 
-static void on_agreed(void *owner, const struct fault *fault)
+static void on_negotiated(void *owner, const struct fault *fault)
 {
 	struct ipsec_portal *portal = owner;
 
@@ -248,37 +248,37 @@ static void on_agreed(void *owner, const struct fault *fault)
 	portal->run.agreed = true;
 	if (!fault)
 		portal->doubted = false;
-	if (fault || submit(portal, find_protection, on_looked) < 0)
+	if (fault || submit(portal, find_protection, on_policy_checked) < 0)
 		end_run(portal, NULL, fault ? fault : &no_memory);
 }
 
-static int agree(struct ipsec_portal *portal, const union resolve_address *source, struct fault *fault)
+static int negotiate_keys(struct ipsec_portal *portal, const union resolve_address *source, struct fault *fault)
 {
 	const struct manager_setup *setup = &portal->manager->setup;
 	cleanup(secret_wipe) struct secret key = { 0 };
 
 	if (portal->stored.key.length == 0)
-		return fault_because(fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
+		return fault_set_cause(fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
 				     "no IPsec policy protects the portal, and pathd has no key for it");
 	if (portal->run.agreed)
-		return fault_because(fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
+		return fault_set_cause(fault, CAUSE_IPSEC_NO_POLICY, -ENOLINK,
 				     "IPsec keys were agreed on, but a policy that does not encrypt comes first");
 	if (secret_unseal(setup->secret_key, &portal->stored.key, &key, fault) < 0)
-		return fault_because(fault, CAUSE_IPSEC_KEY, -EBADMSG, "the stored IPsec key cannot be read");
-	return charon_agree(setup->event, source, &portal->address, &key, on_agreed, portal, &portal->run.talk,
+		return fault_set_cause(fault, CAUSE_IPSEC_KEY, -EBADMSG, "the stored IPsec key cannot be read");
+	return charon_negotiate(setup->event, source, &portal->address, &key, on_negotiated, portal, &portal->run.talk,
 			    fault);
 }
 
 /* Keys belong to a pair of addresses, so a bound session and an unbound one may share them. */
-static bool shares_keys(const struct session *session, const struct ipsec_look *look)
+static bool shares_keys(const struct session *session, const struct ipsec_check *look)
 {
-	return ipsec_carries(look->portal, session) &&
-	       (login_ways_same(session->identity.from, look->from) ||
+	return ipsec_is_peer_of(look->portal, session) &&
+	       (login_interfaces_same(session->identity.from, look->from) ||
 		(*look->interface && strcmp(session->link.interface, look->interface) == 0));
 }
 
 /* Keys that a logged-in session uses are valid, even if new connections fail. */
-static bool are_stale(struct ipsec_portal *portal, const struct ipsec_look *look)
+static bool are_stale(struct ipsec_portal *portal, const struct ipsec_check *look)
 {
 	const struct session *session;
 
@@ -292,9 +292,9 @@ static bool are_stale(struct ipsec_portal *portal, const struct ipsec_look *look
 	return true;
 }
 
-static void on_looked(struct pool_job *job)
+static void on_policy_checked(struct pool_job *job)
 {
-	cleanup(freep) struct ipsec_look *look = container_of(job, struct ipsec_look, job);
+	cleanup(freep) struct ipsec_check *look = container_of(job, struct ipsec_check, job);
 	const struct xfrm_protection *found = &look->protection;
 	struct ipsec_portal *portal = look->portal;
 
@@ -303,20 +303,20 @@ static void on_looked(struct pool_job *job)
 	portal->run.look = NULL;
 	if (look->fault.code < 0 && look->fault.cause != CAUSE_IPSEC_KERNEL) {
 		/* a routing error, which says nothing about IPsec */
-		answer(portal, NULL, &look->fault);
-		go_on(portal);
+		complete_waiters(portal, NULL, &look->fault);
+		start_next_request(portal);
 	} else if (look->fault.code < 0) {
 		end_run(portal, NULL, &look->fault);
 	} else if (found->encrypts && !(found->own && are_stale(portal, look))) {
 		end_run(portal, found, NULL);
 	} else if (portal->on_left || (list_empty(&portal->waits) && portal->state == IPSEC_IDLE)) {
-		go_on(portal);
-	} else if (agree(portal, &look->source, &look->fault) < 0) {
+		start_next_request(portal);
+	} else if (negotiate_keys(portal, &look->source, &look->fault) < 0) {
 		end_run(portal, NULL, &look->fault);
 	}
 }
 
-void ipsec_look(struct ipsec_portal *portal)
+void ipsec_check(struct ipsec_portal *portal)
 {
 	begin_run(portal, "");
 }
@@ -342,7 +342,7 @@ void ipsec_wait_stop(struct ipsec_wait *wait)
 int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault)
 {
 	if (wait->portal->state != IPSEC_FAILED)
-		return fault_because(fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT, "no IPsec keys were agreed on in time");
+		return fault_set_cause(fault, CAUSE_IPSEC_FAILED, -ETIMEDOUT, "no IPsec keys were agreed on in time");
 	*fault = wait->portal->fault;
 	return fault->code;
 }
@@ -353,5 +353,5 @@ void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began
 		portal->silent_since_ms = 0;
 	else if (portal->silent_since_ms == 0)
 		portal->silent_since_ms = began_ms;
-	portal->doubted = !answered && manager_now_ms(portal->manager) - portal->silent_since_ms >= DOUBT_MS;
+	portal->doubted = !answered && manager_now_ms(portal->manager) - portal->silent_since_ms >= STALE_KEYS_MS;
 }

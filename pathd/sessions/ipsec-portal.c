@@ -61,7 +61,7 @@ static bool is_at(const struct ipsec_portal *portal, const struct iscsi_address 
 	size_t count = 1;
 
 	if (resolve_numeric(address->host, address->port, &found[0]) < 0) {
-		count = known_hosts_get_answer(hosts, address->host, address->port, found);
+		count = known_hosts_get_resolved(hosts, address->host, address->port, found);
 		count += known_hosts_get(hosts, address->host, address->port, &found[count]);
 	}
 	for (size_t i = 0; i < count; i++)
@@ -82,16 +82,16 @@ struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscs
 
 /* ---- sessions ---- */
 
-bool ipsec_concerns(const struct ipsec_portal *portal, const struct session *session)
+bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session)
 {
 	struct iscsi_address reached;
 
-	return is_at(portal, &session->identity.address) || ipsec_carries(portal, session) ||
+	return is_at(portal, &session->identity.address) || ipsec_is_peer_of(portal, session) ||
 	       (session->link.redirected && iscsi_address_parse(session->link.address, &reached, NULL) == 0 &&
 		is_at(portal, &reached));
 }
 
-bool ipsec_carries(const struct ipsec_portal *portal, const struct session *session)
+bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct session *session)
 {
 	return session->nexus.number != 0 && has_address(portal, &session->link.peer);
 }
@@ -103,7 +103,7 @@ void ipsec_drop_plain(struct manager *manager)
 
 	list_for_each(portal, &manager->ipsec_portals, node)
 		list_for_each_safe(session, after, &manager->sessions, node)
-			if (!session->link.ipsec && ipsec_concerns(portal, session))
+			if (!session->link.ipsec && ipsec_applies_to(portal, session))
 				manager_session_drop(manager, session->nexus.id, NULL);
 }
 
@@ -157,8 +157,8 @@ int ipsec_load(struct manager *manager, const struct store_image *image, struct 
 		 * Install the drop policy now, because the kernel may already have sessions.
 		 * ipsec_check() reports any error.
 		 */
-		portal->was_guarded = xfrm_guard(&portal->address, true, NULL) == 0;
-		ipsec_look(portal);
+		portal->had_drop_policy = xfrm_set_drop_policy(&portal->address, true, NULL) == 0;
+		ipsec_check(portal);
 	}
 	return 0;
 }
@@ -168,7 +168,7 @@ void ipsec_free(struct manager *manager)
 	while (!list_empty(&manager->ipsec_portals)) {
 		struct ipsec_portal *portal = list_first(&manager->ipsec_portals, struct ipsec_portal, node);
 
-		free(portal->leaver);
+		free(portal->teardown_owner);
 		ipsec_portal_free(portal);
 	}
 	pool_free(manager->ipsec_pool, END_WAIT_MS);
@@ -182,7 +182,7 @@ static size_t count_sessions(const struct ipsec_portal *portal)
 	size_t count = 0;
 
 	list_for_each(session, &portal->manager->sessions, node)
-		count += session->nexus.number != 0 && ipsec_concerns(portal, session);
+		count += session->nexus.number != 0 && ipsec_applies_to(portal, session);
 	return count;
 }
 
@@ -194,12 +194,12 @@ struct json_object *manager_describe_ipsec(struct manager *manager)
 	list_for_each(portal, &manager->ipsec_portals, node) {
 		const bool failed = portal->state == IPSEC_FAILED;
 		const bool has_key = portal->stored.key.length > 0;
-		const bool own = portal->state == IPSEC_OWN || (has_key && portal->state != IPSEC_OTHERS);
+		const bool own = portal->state == IPSEC_OWN || (has_key && portal->state != IPSEC_EXTERNAL);
 		struct json_object *out = json_object_new_object();
 
 		put_text(out, "name", portal->name);
-		put_word(out, "state", failed ? "failed" : portal->state == IPSEC_IDLE ? "idle" : "protected");
-		put_word(out, "keys", own ? "pathd" : "others");
+		put_enum(out, "state", failed ? "failed" : portal->state == IPSEC_IDLE ? "idle" : "protected");
+		put_enum(out, "keys", own ? "pathd" : "others");
 		put_flag(out, "has_key", has_key);
 		put_number(out, "sessions", count_sessions(portal));
 		put_text(out, "last_error", failed ? portal->fault.text : "");

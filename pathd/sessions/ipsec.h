@@ -11,8 +11,8 @@
 #include "pathd/state/store.h"
 #include "pathd/state/xfrm.h"
 
-struct charon_talk;
-struct ipsec_look;
+struct charon_exchange;
+struct ipsec_check;
 struct manager;
 struct session;
 
@@ -36,7 +36,7 @@ struct ipsec_wait {
 enum ipsec_state {
 	IPSEC_IDLE, /* no keys exist, and no connection has needed any */
 	IPSEC_OWN,
-	IPSEC_OTHERS,
+	IPSEC_EXTERNAL,
 	IPSEC_FAILED,
 };
 
@@ -44,8 +44,8 @@ enum ipsec_state {
  * The portal's pending request, to the kernel or to the IKE daemon. There is at most one at a time.
  */
 struct ipsec_run {
-	struct ipsec_look *look;
-	struct charon_talk *talk;
+	struct ipsec_check *look;
+	struct charon_exchange *talk;
 	char from[PLANE_FROM_SIZE]; /* outgoing interface that the request is for */
 	bool agreed;                /* new keys were negotiated in this run */
 };
@@ -62,9 +62,9 @@ struct ipsec_portal {
 	struct ipsec_run run;
 	uint64_t silent_since_ms; /* since when connects get no response; 0: the last one got one */
 	bool doubted;             /* the portal may have lost our keys */
-	bool was_guarded;         /* the drop policy existed when the daemon started */
+	bool had_drop_policy;         /* the drop policy existed when the daemon started */
 	void (*on_left)(void *owner, const struct fault *fault); /* NULL: no removal in progress */
-	void *leaver;
+	void *teardown_owner;
 };
 
 /* ---- ipsec-portal.c ---- */
@@ -98,10 +98,10 @@ struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_add
 struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscsi_address *address);
 
 /** ipsec_applies_to - return true if @session is configured for @portal or was redirected to it. */
-bool ipsec_concerns(const struct ipsec_portal *portal, const struct session *session);
+bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *session);
 
 /** ipsec_is_peer_of - return true if @session is logged in and its connection ends at @portal. */
-bool ipsec_carries(const struct ipsec_portal *portal, const struct session *session);
+bool ipsec_is_peer_of(const struct ipsec_portal *portal, const struct session *session);
 
 /**
  * ipsec_drop_plain - force a reconnect of the sessions that require IPsec but are logged in without
@@ -133,7 +133,7 @@ int ipsec_wait_explain(const struct ipsec_wait *wait, struct fault *fault);
 void ipsec_on_connect(struct ipsec_portal *portal, bool answered, uint64_t began_ms);
 
 /** ipsec_check - refresh the portal's state and make sure that its drop policy is installed. */
-void ipsec_look(struct ipsec_portal *portal);
+void ipsec_check(struct ipsec_portal *portal);
 
 /**
  * ipsec_teardown - remove the portal's keys and drop policy.
@@ -142,7 +142,7 @@ void ipsec_look(struct ipsec_portal *portal);
  *
  * No connection to the portal is made until @portal->on_left is NULL again. Returns 0 or -ENOMEM.
  */
-int ipsec_leave(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
+int ipsec_teardown(struct ipsec_portal *portal, void (*on_left)(void *owner, const struct fault *fault),
 		void *owner);
 
 /** ipsec_run_stop - abandon the pending request; its result is ignored. */

@@ -35,7 +35,7 @@ static void on_added(void *owner, int code, const struct fault *fault)
 	} else {
 		memcpy(portal->file, change->stored.file, sizeof(portal->file));
 		portal->transient = change->transient;
-		portal_ask_anew(portal, change->command);
+		portal_rediscover(portal, change->command);
 	}
 	command_release(change->command);
 }
@@ -83,21 +83,21 @@ int manager_isns_remove(struct manager *manager, const char *server, const struc
 			struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	struct iscsi_address address;
 	const struct portal *portal;
 
 	if (isns_address_parse(server, &address, fault) < 0)
 		return -EINVAL;
 	portal = find_server(manager, &address);
-	if (portal && wish_may_change(portal->file, "the iSNS server", fault) < 0)
+	if (portal && reconcile_check_not_declared(portal->file, "the iSNS server", fault) < 0)
 		return -EPERM;
 	if (portal)
 		return portal_remove(portal, reply, fault);
 	list_for_each(portal, &manager->portals, node)
 		if (portal->isns)
-			removed_offer(&others, portal->name);
-	return removed_answer(manager, reply, "iSNS server", iscsi_address_format(&address, false, name),
+			removed_suggest(&others, portal->name);
+	return removed_reply(manager, reply, "iSNS server", iscsi_address_format(&address, false, name),
 			      &others, CAUSE_NO_ISNS_SERVER, fault);
 }
 
@@ -112,13 +112,13 @@ int manager_isns_refresh(struct manager *manager, const char *server, const stru
 	if (server && isns_address_parse(server, &address, fault) < 0)
 		return -EINVAL;
 	if (server && !find_server(manager, &address))
-		return fault_because(fault, CAUSE_NO_ISNS_SERVER, -ENOENT, "there is no iSNS server %s", server);
+		return fault_set_cause(fault, CAUSE_NO_ISNS_SERVER, -ENOENT, "there is no iSNS server %s", server);
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
 	list_for_each(portal, &manager->portals, node)
 		if (portal->isns && (!server || iscsi_address_equal(&portal->address, &address)))
-			portal_ask_anew(portal, command);
+			portal_rediscover(portal, command);
 	command_release(command);
 	return 0;
 }

@@ -10,21 +10,21 @@
 #include "base/cleanup.h"
 #include "isns-sockets.h"
 
-#define CALLS_MAX 8 /* our limit; isnsd opens a connection for each change, and leaves it open */
+#define CONNECTIONS_MAX 8 /* our limit; isnsd opens a connection for each change, and leaves it open */
 
-struct isns_call {
-	struct isns_ear *ear;
+struct scn_connection {
+	struct isns_scn_listener *scn;
 	sd_event_source *socket; /* owns the descriptor; NULL: unused slot */
 	struct isns_wire *wire;
 };
 
-struct isns_ear {
+struct isns_scn_listener {
 	sd_event_source *socket; /* owns the descriptor; NULL: accept4() has failed */
 	union resolve_address local;
 	union resolve_address server;
-	struct isns_call calls[CALLS_MAX];
+	struct scn_connection connections[CONNECTIONS_MAX];
 	size_t oldest; /* slot that the next connection replaces */
-	void (*news)(void *owner);
+	void (*on_change)(void *owner);
 	void *owner;
 };
 
@@ -37,36 +37,36 @@ static bool is_same_host(const union resolve_address *a, const union resolve_add
 	return memcmp(hosts[0], hosts[1], 16) == 0;
 }
 
-static void hang_up(struct isns_call *call)
+static void close_connection(struct scn_connection *connection)
 {
-	sd_event_source_disable_unref(take(call->socket));
-	isns_listener_free(take(call->wire));
+	sd_event_source_disable_unref(take(connection->socket));
+	isns_listener_free(take(connection->wire));
 }
 
-static int on_call(sd_event_source *source, int fd, uint32_t events, void *owner)
+static int on_connection_io(sd_event_source *source, int fd, uint32_t events, void *owner)
 {
-	struct isns_call *call = owner;
+	struct scn_connection *connection = owner;
 	uint8_t bytes[4096];
 	ssize_t length = 1;
 
 	for (unsigned int reads = 0; reads < ISNS_READS_MAX && length > 0; reads++) {
-		length = isns_read(source, call->wire, bytes, sizeof(bytes));
-		if (length > 0 && isns_listener_receive(call->wire, bytes, (size_t)length, NULL) < 0)
+		length = isns_read(source, connection->wire, bytes, sizeof(bytes));
+		if (length > 0 && isns_listener_receive(connection->wire, bytes, (size_t)length, NULL) < 0)
 			length = -EPROTO;
-		if (length >= 0 && isns_send(source, call->wire) < 0)
+		if (length >= 0 && isns_send(source, connection->wire) < 0)
 			length = -ECONNRESET;
 	}
-	if (isns_wire_take_news(call->wire))
-		call->ear->news(call->ear->owner);
+	if (isns_wire_take_scn(connection->wire))
+		connection->scn->on_change(connection->scn->owner);
 	if (length < 0)
-		hang_up(call);
+		close_connection(connection);
 	return 0;
 }
 
 static int on_accept(sd_event_source *source, int listener, uint32_t events, void *owner)
 {
-	struct isns_ear *ear = owner;
-	struct isns_call *call = &ear->calls[ear->oldest];
+	struct isns_scn_listener *scn = owner;
+	struct scn_connection *connection = &scn->connections[scn->oldest];
 	union resolve_address peer = { 0 };
 	socklen_t length = sizeof(peer);
 	cleanup(closep) int fd = accept4(listener, &peer.any, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -76,60 +76,60 @@ static int on_accept(sd_event_source *source, int listener, uint32_t events, voi
 	 * listener.
 	 */
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM))
-		sd_event_source_disable_unref(take(ear->socket));
-	if (fd < 0 || !is_same_host(&peer, &ear->server))
+		sd_event_source_disable_unref(take(scn->socket));
+	if (fd < 0 || !is_same_host(&peer, &scn->server))
 		return 0;
-	if (call->socket)
-		ear->news(ear->owner); /* the replaced connection may have an unread SCN */
-	hang_up(call);
-	ear->oldest = (ear->oldest + 1) % CALLS_MAX;
-	call->ear = ear;
-	call->wire = isns_listener_new();
-	if (!call->wire ||
-	    sd_event_add_io(sd_event_source_get_event(source), &call->socket, fd, EPOLLIN, on_call, call) < 0)
+	if (connection->socket)
+		scn->on_change(scn->owner); /* the replaced connection may have an unread SCN */
+	close_connection(connection);
+	scn->oldest = (scn->oldest + 1) % CONNECTIONS_MAX;
+	connection->scn = scn;
+	connection->wire = isns_listener_new();
+	if (!connection->wire ||
+	    sd_event_add_io(sd_event_source_get_event(source), &connection->socket, fd, EPOLLIN, on_connection_io, connection) < 0)
 		return 0;
-	sd_event_source_set_io_fd_own(call->socket, true);
+	sd_event_source_set_io_fd_own(connection->socket, true);
 	take_fd(&fd);
 	return 0;
 }
 
-struct isns_ear *isns_ear_new(struct sd_event *event, const union resolve_address *local,
-			      const union resolve_address *server, void (*news)(void *owner), void *owner)
+struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event, const union resolve_address *local,
+			      const union resolve_address *server, void (*on_change)(void *owner), void *owner)
 {
-	cleanup(freep) struct isns_ear *ear = calloc(1, sizeof(*ear));
+	cleanup(freep) struct isns_scn_listener *scn = calloc(1, sizeof(*scn));
 	cleanup(closep) int fd = socket(local->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	socklen_t length = sizeof(*local);
 
-	if (!ear || fd < 0)
+	if (!scn || fd < 0)
 		return NULL;
-	*ear = (struct isns_ear){ .local = *local, .server = *server, .news = news, .owner = owner };
-	ear->local.in.sin_port = 0; /* sin6_port has the same offset */
-	if (bind(fd, &ear->local.any, length) < 0 || listen(fd, SOMAXCONN) < 0 ||
-	    getsockname(fd, &ear->local.any, &length) < 0 ||
-	    sd_event_add_io(event, &ear->socket, fd, EPOLLIN, on_accept, ear) < 0)
+	*scn = (struct isns_scn_listener){ .local = *local, .server = *server, .on_change = on_change, .owner = owner };
+	scn->local.in.sin_port = 0; /* sin6_port has the same offset */
+	if (bind(fd, &scn->local.any, length) < 0 || listen(fd, SOMAXCONN) < 0 ||
+	    getsockname(fd, &scn->local.any, &length) < 0 ||
+	    sd_event_add_io(event, &scn->socket, fd, EPOLLIN, on_accept, scn) < 0)
 		return NULL;
-	sd_event_source_set_io_fd_own(ear->socket, true);
+	sd_event_source_set_io_fd_own(scn->socket, true);
 	take_fd(&fd);
-	return take(ear);
+	return take(scn);
 }
 
-void isns_ear_free(struct isns_ear *ear)
+void isns_scn_listener_free(struct isns_scn_listener *scn)
 {
-	if (!ear)
+	if (!scn)
 		return;
-	for (size_t i = 0; i < CALLS_MAX; i++)
-		hang_up(&ear->calls[i]);
-	sd_event_source_disable_unref(ear->socket);
-	free(ear);
+	for (size_t i = 0; i < CONNECTIONS_MAX; i++)
+		close_connection(&scn->connections[i]);
+	sd_event_source_disable_unref(scn->socket);
+	free(scn);
 }
 
-uint16_t isns_ear_port(const struct isns_ear *ear)
+uint16_t isns_scn_listener_port(const struct isns_scn_listener *scn)
 {
-	return ntohs(ear->local.in.sin_port);
+	return ntohs(scn->local.in.sin_port);
 }
 
-bool isns_ear_fits(const struct isns_ear *ear, const union resolve_address *local,
+bool isns_scn_listener_matches(const struct isns_scn_listener *scn, const union resolve_address *local,
 		   const union resolve_address *server)
 {
-	return ear->socket && is_same_host(&ear->local, local) && is_same_host(&ear->server, server);
+	return scn->socket && is_same_host(&scn->local, local) && is_same_host(&scn->server, server);
 }

@@ -12,7 +12,7 @@
 #include "manager/timer.h"
 
 /* our limit, for a server that answers each request just before its timeout */
-#define VISIT_MAX_MS 600000
+#define QUERY_MAX_MS 600000
 
 struct isns_run {
 	struct list node;
@@ -25,7 +25,7 @@ struct isns_run {
 	sd_event_source *socket; /* owns the descriptor */
 	sd_event_source *timer;
 	uint64_t end_ms;
-	struct isns_visit *visit; /* NULL until it is connected */
+	struct isns_query *query; /* NULL until it is connected */
 };
 
 int isns_send(sd_event_source *source, struct isns_wire *wire)
@@ -76,7 +76,7 @@ void isns_run_cancel(struct isns_run *run)
 	resolve_cancel(run->resolve);
 	sd_event_source_disable_unref(run->socket);
 	sd_event_source_disable_unref(run->timer);
-	isns_visit_free(run->visit);
+	isns_query_free(run->query);
 	free(run);
 }
 
@@ -86,14 +86,14 @@ void isns_runs_cancel(struct list *runs)
 		isns_run_cancel(list_first(runs, struct isns_run, node));
 }
 
-static void end(struct isns_run *run, const struct fault *fault)
+static void finish(struct isns_run *run, const struct fault *fault)
 {
 	if (run->plan.ops->done)
-		run->plan.ops->done(run->plan.owner, run->visit, fault);
+		run->plan.ops->done(run->plan.owner, run->query, fault);
 	isns_run_cancel(run);
 }
 
-static void give_time(struct isns_run *run)
+static void restart_timeout(struct isns_run *run)
 {
 	timer_set(run->timer, MIN_OF(loop_now_ms(run->event) + run->plan.timeout_ms, run->end_ms));
 }
@@ -101,9 +101,9 @@ static void give_time(struct isns_run *run)
 /* ---- data transfer ---- */
 
 /* Returns an isns_query_action, or a negative errno. */
-static int talk(struct isns_run *run, struct fault *fault)
+static int transfer(struct isns_run *run, struct fault *fault)
 {
-	struct isns_wire *wire = isns_visit_wire(run->visit);
+	struct isns_wire *wire = isns_query_wire(run->query);
 	uint8_t bytes[8192];
 
 	for (unsigned int reads = 0;; reads++) {
@@ -115,14 +115,14 @@ static int talk(struct isns_run *run, struct fault *fault)
 		if (length < 0)
 			return fault_set(fault, (int)length, "the connection ended: %s", strerror((int)-length));
 		if (length == 0)
-			return ISNS_VISIT_WAIT;
-		action = isns_visit_receive(run->visit, bytes, (size_t)length, fault);
-		if (isns_wire_take_news(wire) && run->plan.ops->news)
+			return ISNS_QUERY_WAIT;
+		action = isns_query_receive(run->query, bytes, (size_t)length, fault);
+		if (isns_wire_take_scn(wire) && run->plan.ops->news)
 			run->plan.ops->news(run->plan.owner);
-		if (action < 0 || action == ISNS_VISIT_FINISH)
+		if (action < 0 || action == ISNS_QUERY_FINISH)
 			return action;
-		if (action == ISNS_VISIT_ASK)
-			give_time(run);
+		if (action == ISNS_QUERY_SEND)
+			restart_timeout(run);
 	}
 }
 
@@ -130,7 +130,7 @@ static int talk(struct isns_run *run, struct fault *fault)
 
 static int on_socket(sd_event_source *source, int fd, uint32_t events, void *owner);
 
-static int dial(struct isns_run *run, union resolve_address *address)
+static int start_connect(struct isns_run *run, union resolve_address *address)
 {
 	const bool ipv6 = address->any.sa_family == AF_INET6;
 	const char *zone = strchr(run->plan.server.host, '%');
@@ -149,27 +149,27 @@ static int dial(struct isns_run *run, union resolve_address *address)
 		return code;
 	sd_event_source_set_io_fd_own(run->socket, true);
 	take_fd(&fd);
-	give_time(run);
+	restart_timeout(run);
 	return 0;
 }
 
 /*
  * Connects to the next address. @code is the error of the previous one, reported if none is left.
  */
-static void dial_next(struct isns_run *run, int code)
+static void connect_next(struct isns_run *run, int code)
 {
 	struct fault fault;
 
 	run->socket = sd_event_source_disable_unref(run->socket);
 	while (code < 0 && run->tried < run->address_count)
-		code = dial(run, &run->addresses[run->tried++]);
+		code = start_connect(run, &run->addresses[run->tried++]);
 	if (code == 0)
 		return;
 	fault_set(&fault, code, "cannot connect: %s", strerror(-code));
-	end(run, &fault);
+	finish(run, &fault);
 }
 
-static int begin_visit(struct isns_run *run, int fd)
+static int begin_query(struct isns_run *run, int fd)
 {
 	union resolve_address local;
 	socklen_t local_length = sizeof(local);
@@ -184,24 +184,24 @@ static int begin_visit(struct isns_run *run, int fd)
 	if (run->plan.ops->connected)
 		run->plan.ops->connected(run->plan.owner, &local, &run->addresses[run->tried - 1],
 					 &run->plan.config);
-	run->visit = isns_visit_new(&run->plan.config);
-	give_time(run);
-	return run->visit ? 0 : -ENOMEM;
+	run->query = isns_query_new(&run->plan.config);
+	restart_timeout(run);
+	return run->query ? 0 : -ENOMEM;
 }
 
 static int on_socket(sd_event_source *source, int fd, uint32_t events, void *owner)
 {
 	struct isns_run *run = owner;
 	struct fault fault = { 0 };
-	int code = run->visit ? 0 : begin_visit(run, fd);
+	int code = run->query ? 0 : begin_query(run, fd);
 
 	if (code < 0) {
-		dial_next(run, code);
+		connect_next(run, code);
 		return 0;
 	}
-	code = talk(run, &fault);
-	if (code != ISNS_VISIT_WAIT)
-		end(run, code < 0 ? &fault : NULL);
+	code = transfer(run, &fault);
+	if (code != ISNS_QUERY_WAIT)
+		finish(run, code < 0 ? &fault : NULL);
 	return 0;
 }
 
@@ -211,12 +211,12 @@ static void on_resolved(void *owner, const struct resolve_result *result)
 
 	run->resolve = NULL;
 	if (result->code < 0) {
-		end(run, result->fault);
+		finish(run, result->fault);
 		return;
 	}
 	run->address_count = result->count;
 	memcpy(run->addresses, result->addresses, result->count * sizeof(*result->addresses));
-	dial_next(run, -ENOENT);
+	connect_next(run, -ENOENT);
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -224,16 +224,16 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct isns_run *run = owner;
 	struct fault fault;
 
-	if (!run->visit && !run->resolve) {
-		dial_next(run, -ETIMEDOUT);
+	if (!run->query && !run->resolve) {
+		connect_next(run, -ETIMEDOUT);
 		return 0;
 	}
 	if (loop_now_ms(run->event) >= run->end_ms)
-		fault_set(&fault, -ETIMEDOUT, "server takes more than %d s", VISIT_MAX_MS / 1000);
+		fault_set(&fault, -ETIMEDOUT, "server takes more than %d s", QUERY_MAX_MS / 1000);
 	else
 		fault_set(&fault, -ETIMEDOUT, "no answer %swithin %u ms",
 			  run->resolve ? "of a name server " : "", run->plan.timeout_ms);
-	end(run, &fault);
+	finish(run, &fault);
 	return 0;
 }
 
@@ -247,7 +247,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 		return fault_set(fault, -ENOMEM, "no memory for a connection");
 	run->event = event;
 	run->plan = *plan;
-	run->end_ms = loop_now_ms(event) + VISIT_MAX_MS;
+	run->end_ms = loop_now_ms(event) + QUERY_MAX_MS;
 	if (timer_new(event, on_timer, run, &run->timer, fault) < 0)
 		return -ENOMEM;
 	if (resolve_numeric(server->host, server->port, &run->addresses[0]) == 0) {
@@ -255,7 +255,7 @@ int isns_run_start(struct sd_event *event, struct pool *pool, const struct isns_
 		timer_set(run->timer, 0); /* on_timer() starts the connect */
 	} else {
 		run->resolve = resolve_start(pool, server->host, server->port, on_resolved, run);
-		give_time(run);
+		restart_timeout(run);
 	}
 	if (run->address_count == 0 && !run->resolve) {
 		sd_event_source_disable_unref(run->timer);

@@ -16,22 +16,22 @@
 #include "sessions.h"
 
 /* Our limits. */
-#define GATHER_MS 1000      /* a starting array causes one notification per target */
+#define SCN_COALESCE_MS 1000      /* a starting array causes one notification per target */
 #define PERIOD_MIN_S 4      /* bounds for the registration period that the server reports */
 #define PERIOD_MAX_S 3600
-#define PERIOD_USUAL_S 900  /* if the server reports none; RFC 4171, 2.4 */
-#define VISIT_AFTER_MAX_MS 300000U
+#define PERIOD_DEFAULT_S 900  /* if the server reports none; RFC 4171, 2.4 */
+#define QUERY_INTERVAL_MAX_MS 300000U
 
 struct isns_server {
 	struct isns_run *run;       /* or NULL */
-	struct isns_ear *ear;       /* or NULL */
+	struct isns_scn_listener *listener;       /* or NULL */
 	char name[ISCSI_NAME_SIZE]; /* initiator name at the last query; "": no query yet */
-	struct isns_visit_summary last; /* of the last completed query */
+	struct isns_query_summary last; /* of the last completed query */
 	bool registered;            /* believed to be registered with that name and listener */
-	bool news;                  /* a change was reported since the last query began */
-	bool forgot; /* the server lost our registration; no list was received since */
-	uint32_t doubted;           /* number of the last result before that loss */
-	uint64_t doubted_until_ms;  /* its targets are kept until then; 0: none are */
+	bool change_pending;                  /* a change was reported since the last query began */
+	bool lost_registration; /* the server lost our registration; no list was received since */
+	uint32_t grace_result;           /* number of the last result before that loss */
+	uint64_t grace_until_ms;  /* its targets are kept until then; 0: none are */
 };
 
 struct isns_server *isns_server_new(void)
@@ -44,11 +44,11 @@ void isns_server_free(struct isns_server *server)
 	if (!server)
 		return;
 	isns_run_cancel(server->run);
-	isns_ear_free(server->ear);
+	isns_scn_listener_free(server->listener);
 	free(server);
 }
 
-bool isns_server_is_asked(const struct isns_server *server)
+bool isns_server_query_running(const struct isns_server *server)
 {
 	return server->run;
 }
@@ -61,26 +61,26 @@ void isns_server_cancel(struct isns_server *server)
 
 static uint32_t period_ms(const struct isns_server *server)
 {
-	const uint32_t told_s = server->last.period_s ? server->last.period_s : PERIOD_USUAL_S;
-	const uint32_t period_s = MIN_OF(told_s, (uint32_t)PERIOD_MAX_S);
+	const uint32_t reported_s = server->last.period_s ? server->last.period_s : PERIOD_DEFAULT_S;
+	const uint32_t period_s = MIN_OF(reported_s, (uint32_t)PERIOD_MAX_S);
 
 	return 1000 * MAX_OF(period_s, (uint32_t)PERIOD_MIN_S);
 }
 
-void isns_server_plan_visit(struct portal *portal)
+void isns_server_schedule_query(struct portal *portal)
 {
 	const struct isns_server *server = portal->isns;
-	const uint32_t renew_ms = MIN_OF(period_ms(server) / 2, VISIT_AFTER_MAX_MS);
+	const uint32_t renew_ms = MIN_OF(period_ms(server) / 2, QUERY_INTERVAL_MAX_MS);
 
-	portal_ask_within(portal, server->news ? GATHER_MS : renew_ms);
+	portal_schedule_discovery(portal, server->change_pending ? SCN_COALESCE_MS : renew_ms);
 }
 
-static void on_news(void *owner)
+static void on_change(void *owner)
 {
 	struct portal *portal = owner;
 
-	portal->isns->news = true;
-	portal_ask_within(portal, GATHER_MS);
+	portal->isns->change_pending = true;
+	portal_schedule_discovery(portal, SCN_COALESCE_MS);
 }
 
 void isns_servers_on_name(struct manager *manager)
@@ -89,7 +89,7 @@ void isns_servers_on_name(struct manager *manager)
 
 	list_for_each(portal, &manager->portals, node)
 		if (portal->isns && strcmp(portal->isns->name, manager->node.name) != 0)
-			on_news(portal);
+			on_change(portal);
 }
 
 /* ---- queries ---- */
@@ -114,28 +114,28 @@ static int start_run(struct portal *portal, const struct isns_run_ops *ops, bool
 /*
  * The result is ignored, because the registration expires anyway if the server misses the request.
  */
-void isns_server_leave(struct portal *portal)
+void isns_server_deregister(struct portal *portal)
 {
-	static const struct isns_run_ops nobody = { 0 };
+	static const struct isns_run_ops no_callbacks = { 0 };
 	struct isns_run *run;
 
 	if (portal->isns->last.registered)
-		start_run(portal, &nobody, true, &run, NULL);
+		start_run(portal, &no_callbacks, true, &run, NULL);
 }
 
 static void on_connected(void *owner, const union resolve_address *local,
-			 const union resolve_address *remote, struct isns_visit_config *config)
+			 const union resolve_address *remote, struct isns_query_config *config)
 {
 	struct portal *portal = owner;
 	struct isns_server *server = portal->isns;
 
-	if (!server->ear || !isns_ear_fits(server->ear, local, remote)) {
-		isns_ear_free(server->ear);
-		server->ear = isns_ear_new(portal->manager->setup.event, local, remote, on_news, portal);
+	if (!server->listener || !isns_scn_listener_matches(server->listener, local, remote)) {
+		isns_scn_listener_free(server->listener);
+		server->listener = isns_scn_listener_new(portal->manager->setup.event, local, remote, on_change, portal);
 		server->registered = false;
 	}
 	isns_host_encode(local, config->address);
-	config->port = server->ear ? isns_ear_port(server->ear) : 0;
+	config->port = server->listener ? isns_scn_listener_port(server->listener) : 0;
 	config->registered = server->registered;
 }
 
@@ -144,28 +144,28 @@ static void on_connected(void *owner, const union resolve_address *local,
  * register again within one period. Until then the previous targets are kept, unless a command
  * requested this query.
  */
-static void choose_spared(struct portal *portal)
+static void update_grace_period(struct portal *portal)
 {
 	struct isns_server *server = portal->isns;
 	const uint64_t now_ms = manager_now_ms(portal->manager);
 
-	if (server->forgot && portal->instance_count > 0) {
-		server->doubted = portal->answers;
-		server->doubted_until_ms = now_ms + period_ms(server);
+	if (server->lost_registration && portal->instance_count > 0) {
+		server->grace_result = portal->answers;
+		server->grace_until_ms = now_ms + period_ms(server);
 	}
-	server->forgot = false;
-	if (now_ms >= server->doubted_until_ms || !list_empty(&portal->commands))
-		server->doubted_until_ms = 0;
-	portal->spared_below = server->last.partial	? portal->answers + 1 :
-			       server->doubted_until_ms ? server->doubted + 1 :
+	server->lost_registration = false;
+	if (now_ms >= server->grace_until_ms || !list_empty(&portal->commands))
+		server->grace_until_ms = 0;
+	portal->keep_targets_below = server->last.partial	? portal->answers + 1 :
+			       server->grace_until_ms ? server->grace_result + 1 :
 							  0;
 }
 
-static void take_list(struct portal *portal, struct isns_visit *visit)
+static void apply_result(struct portal *portal, struct isns_query *query)
 {
 	struct isns_server *server = portal->isns;
-	const struct isns_visit_summary *summary = isns_visit_summary(visit);
-	const uint32_t spared_before = portal->spared_below;
+	const struct isns_query_summary *summary = isns_query_summary(query);
+	const uint32_t kept_before = portal->keep_targets_below;
 	const bool same = portal->state == MANAGER_PORTAL_OK && summary->fingerprint == server->last.fingerprint;
 
 	if (summary->refusal[0] && strcmp(summary->refusal, server->last.refusal) != 0)
@@ -175,54 +175,54 @@ static void take_list(struct portal *portal, struct isns_visit *visit)
 	server->last = *summary;
 	server->registered = summary->registered;
 	if (!summary->registered) /* possibly because an old entity still has the listener's port */
-		isns_ear_free(take(server->ear));
-	choose_spared(portal);
-	if (same && portal->spared_below >= spared_before) {
+		isns_scn_listener_free(take(server->listener));
+	update_grace_period(portal);
+	if (same && portal->keep_targets_below >= kept_before) {
 		portal->discovered_us = wall_clock_us();
-		isns_server_plan_visit(portal);
-	} else if (portal_answer_begin(portal, isns_visit_take_targets(visit)) < 0) {
+		isns_server_schedule_query(portal);
+	} else if (portal_result_begin(portal, isns_query_take_targets(query)) < 0) {
 		portal_fail(portal, &(struct fault){ .code = -ENOMEM, .text = "no memory for its targets" });
 	}
 }
 
 static void fail(struct portal *portal, const struct fault *fault)
 {
-	struct fault told = *fault;
+	struct fault prefixed = *fault;
 
 	portal->isns->registered = false;
-	fault_prefix(&told, "cannot ask the iSNS server %s", portal->name);
-	told.cause = CAUSE_ISNS_FAILED;
-	portal_fail(portal, &told);
+	fault_prefix(&prefixed, "cannot ask the iSNS server %s", portal->name);
+	prefixed.cause = CAUSE_ISNS_FAILED;
+	portal_fail(portal, &prefixed);
 }
 
-static void on_done(void *owner, struct isns_visit *visit, const struct fault *fault)
+static void on_done(void *owner, struct isns_query *query, const struct fault *fault)
 {
 	struct portal *portal = owner;
 	struct isns_server *server = portal->isns;
 
 	server->run = NULL;
-	if (visit && isns_visit_summary(visit)->was_unknown && isns_visit_summary(visit)->registered)
-		server->forgot = true;
+	if (query && isns_query_summary(query)->was_unknown && isns_query_summary(query)->registered)
+		server->lost_registration = true;
 	if (fault)
 		fail(portal, fault);
 	else
-		take_list(portal, visit);
+		apply_result(portal, query);
 }
 
-void isns_server_ask(struct portal *portal)
+void isns_server_query(struct portal *portal)
 {
-	static const struct isns_run_ops ops = { on_connected, on_news, on_done };
+	static const struct isns_run_ops ops = { on_connected, on_change, on_done };
 	struct isns_server *server = portal->isns;
 	struct fault fault = { 0 };
 
 	if (strcmp(server->name, portal->manager->node.name) != 0) {
-		isns_server_leave(portal);
+		isns_server_deregister(portal);
 		server->last.registered = false;
 		/* its port is registered under the previous name */
-		isns_ear_free(take(server->ear));
+		isns_scn_listener_free(take(server->listener));
 		memcpy(server->name, portal->manager->node.name, sizeof(server->name));
 	}
-	server->news = false;
+	server->change_pending = false;
 	if (start_run(portal, &ops, false, &server->run, &fault) < 0)
 		fail(portal, &fault);
 }
@@ -236,15 +236,15 @@ static struct json_object *describe_server(const struct portal *portal)
 	struct json_object *out = json_object_new_object();
 
 	put_text(out, "name", portal->name);
-	put_word(out, "state", manager_portal_state_name(portal->state));
+	put_enum(out, "state", manager_portal_state_name(portal->state));
 	put_text(out, "last_error", failed ? portal->last_fault.text : server->last.refusal);
 	if (portal->discovered_us > 0)
 		put_number(out, "last_discovery_us", portal->discovered_us);
 	put_number(out, "targets", portal->instance_count);
 	put_flag(out, "volatile", portal->transient);
 	put_flag(out, "registered", !failed && server->last.registered);
-	if (!failed && server->last.notified && server->ear)
-		put_number(out, "notification_port", isns_ear_port(server->ear));
+	if (!failed && server->last.notified && server->listener)
+		put_number(out, "notification_port", isns_scn_listener_port(server->listener));
 	return out;
 }
 

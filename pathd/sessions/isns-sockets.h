@@ -36,20 +36,20 @@ struct isns_run;
 struct isns_run_ops {
 	/** Optional. The connection is established. This is the last chance to change @config. */
 	void (*connected)(void *owner, const union resolve_address *local,
-			  const union resolve_address *server, struct isns_visit_config *config);
+			  const union resolve_address *server, struct isns_query_config *config);
 	/** Optional. The server has reported a change. Must not cancel the run. */
 	void (*news)(void *owner);
 	/**
 	 * Optional. The run is freed after this call.
-	 * @visit: the query, borrowed; NULL if no connection was established
+	 * @query: the query, borrowed; NULL if no connection was established
 	 * @fault: NULL on success
 	 */
-	void (*done)(void *owner, struct isns_visit *visit, const struct fault *fault);
+	void (*done)(void *owner, struct isns_query *query, const struct fault *fault);
 };
 
 struct isns_run_plan {
 	struct iscsi_address server;
-	struct isns_visit_config config;
+	struct isns_query_config config;
 	uint32_t timeout_ms; /* for name resolution, each connect and each response */
 	const struct isns_run_ops *ops;
 	void *owner;
@@ -70,7 +70,7 @@ void isns_runs_cancel(struct list *runs);
 
 /* ---- SCN listener ---- */
 
-struct isns_ear;
+struct isns_scn_listener;
 
 /**
  * isns_scn_listener_new - listen on a free port of @local, and accept connections only from
@@ -79,11 +79,11 @@ struct isns_ear;
  *
  * Returns NULL if no port or no memory is available.
  */
-struct isns_ear *isns_ear_new(struct sd_event *event, const union resolve_address *local,
+struct isns_scn_listener *isns_scn_listener_new(struct sd_event *event, const union resolve_address *local,
 			      const union resolve_address *server, void (*news)(void *owner), void *owner);
 /** NULL is allowed. */
-void isns_ear_free(struct isns_ear *ear);
-uint16_t isns_ear_port(const struct isns_ear *ear);
+void isns_scn_listener_free(struct isns_scn_listener *ear);
+uint16_t isns_scn_listener_port(const struct isns_scn_listener *ear);
 /** Returns true if the listener still works and was created for these two hosts. */
-bool isns_ear_fits(const struct isns_ear *ear, const union resolve_address *local,
+bool isns_scn_listener_matches(const struct isns_scn_listener *ear, const union resolve_address *local,
 		   const union resolve_address *server);

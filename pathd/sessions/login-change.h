@@ -30,25 +30,25 @@ struct login_change {
 	struct iscsi_address *portals; /* empty: all portals of the target */
 	size_t portal_count;
 	struct manager_login_options ways; /* only its list of outgoing interfaces is set */
-	const char *from[LOGIN_WAYS_MAX];
-	char from_texts[LOGIN_WAYS_MAX][PLANE_FROM_SIZE];
+	const char *from[LOGIN_INTERFACES_MAX];
+	char from_texts[LOGIN_INTERFACES_MAX][PLANE_FROM_SIZE];
 	uint32_t sessions; /* per portal and interface */
 	struct store_options said;
-	bool says_initiator; /* an initiator name was given, even if it selects the node's name */
-	struct credentials_unsaid stays;
+	bool sets_initiator; /* an initiator name was given, even if it selects the node's name */
+	struct credentials_omitted stays;
 	bool named; /* the user listed the portals explicitly */
 	bool unlisted; /* the portals need not be known from discovery */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares the login; "": none */
 	bool persistent;
 	bool only_store;
-	bool stores_news; /* the command creates or modifies a record */
+	bool modifies_records; /* the command creates or modifies a record */
 	struct command *command;
 	struct wanted_session *wanted;
 	size_t count;
 	size_t room;
 };
 
-static inline bool says_something(const struct store_options *options)
+static inline bool has_any_option(const struct store_options *options)
 {
 	return options->has_auth || options->values.given != 0;
 }
@@ -60,4 +60,4 @@ static inline bool says_something(const struct store_options *options)
  * Existing sessions get the new options immediately, and those that are already logged in are
  * reported to the command. Returns 0, or a negative errno in @fault. Never blocks.
  */
-int login_want(struct login_change *change, struct target *target, struct fault *fault);
+int login_select_sessions(struct login_change *change, struct target *target, struct fault *fault);

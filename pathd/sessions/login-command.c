@@ -70,7 +70,7 @@ static void copy_file(const struct login_change *change, const struct target *ta
 	memcpy(file, record && !change->file[0] ? record->file : change->file, STORE_FILE_SIZE);
 }
 
-static void keep_records(struct login_change *change)
+static void add_records(struct login_change *change)
 {
 	struct manager *manager = change->manager;
 	struct target *target = target_get(manager, change->target_name);
@@ -97,7 +97,7 @@ static void keep_records(struct login_change *change)
 		    session->target == target && session->identity.slot == wanted->slot) {
 			session->login_id = wanted->login_id;
 			login_drop_for_boot(session);
-			former_store(session);
+			previous_credentials_store(session);
 		}
 	}
 }
@@ -107,13 +107,13 @@ static void finish(struct login_change *change, int code, const struct fault *fa
 	if (code < 0) {
 		command_fail(change->command, fault);
 	} else {
-		keep_records(change);
+		add_records(change);
 		if (!change->only_store)
 			start_sessions(change);
-		else if (change->stores_news)
+		else if (change->modifies_records)
 			command_part(change->command, change->target_name, "stored", NULL);
 		else
-			command_part_as_it_was(change->command, change->target_name, "stored already; nothing changed");
+			command_part_unchanged(change->command, change->target_name, "stored already; nothing changed");
 	}
 	command_release(change->command);
 	free_change(change);
@@ -168,7 +168,7 @@ static int store_logins(struct login_change *change, const struct target *target
 			choose_login_id(change->manager, target, change->wanted[i].slot);
 		login->id = change->wanted[i].login_id;
 		snprintf(login->initiator_name, sizeof(login->initiator_name), "%s",
-			 session ? former_name(session) :
+			 session ? previous_name_or_current(session) :
 				   options_initiator(change->manager, &change->wanted[i].options));
 		memcpy(login->target_name, change->target_name, ISCSI_NAME_SIZE);
 		login->address = change->wanted[i].address;
@@ -181,7 +181,7 @@ static int store_logins(struct login_change *change, const struct target *target
 	return manager_store(change->manager, changes, count, on_login_stored, change, fault);
 }
 
-static bool is_asked_for(const struct login_change *change, const struct iscsi_address *address)
+static bool is_portal_selected(const struct login_change *change, const struct iscsi_address *address)
 {
 	for (size_t i = 0; i < change->portal_count; i++)
 		if (iscsi_address_equal(&change->portals[i], address))
@@ -193,11 +193,11 @@ static int check_files(const struct login_change *change, const struct target *t
 {
 	const struct login_record *record;
 
-	if (change->file[0] || !says_something(&change->said))
+	if (change->file[0] || !has_any_option(&change->said))
 		return 0;
 	list_for_each(record, &target->login_records, of_target)
-		if (is_asked_for(change, &record->address) &&
-		    wish_may_change(record->file, "the login", fault) < 0)
+		if (is_portal_selected(change, &record->address) &&
+		    reconcile_check_not_declared(record->file, "the login", fault) < 0)
 			return -EPERM;
 	return 0;
 }
@@ -211,14 +211,14 @@ static int check_initiator(const struct login_change *change, const struct targe
 {
 	const struct session *session;
 
-	if (!change->says_initiator)
+	if (!change->sets_initiator)
 		return 0;
 	list_for_each(session, &target->sessions, of_target) {
 		const struct session_identity *identity = &session->identity;
 
-		if ((session->nexus.wanted || session_can_return(session)) &&
-		    is_asked_for(change, &identity->address) &&
-		    (!*identity->from || login_ways_has(&change->ways, identity->from)) &&
+		if ((session->nexus.wanted || session_can_cancel_removal(session)) &&
+		    is_portal_selected(change, &identity->address) &&
+		    (!*identity->from || login_interfaces_include(&change->ways, identity->from)) &&
 		    strcmp(session->options->own_name, change->said.own_name) != 0)
 			return fault_set(fault, -EOPNOTSUPP,
 					 "session %u to %s is that of %.100s, and a portal has one "
@@ -228,12 +228,12 @@ static int check_initiator(const struct login_change *change, const struct targe
 	return 0;
 }
 
-static bool meets_own_secret(const struct login_change *change, const struct iscsi_address *address,
-			     const struct store_options *had)
+static bool equals_target_secret(const struct login_change *change, const struct iscsi_address *address,
+			     const struct store_options *current)
 {
-	return is_asked_for(change, address) && had->credentials.target_secret.length > 0 &&
+	return is_portal_selected(change, address) && current->credentials.target_secret.length > 0 &&
 	       secret_same(change->manager->setup.secret_key, &change->said.credentials.secret,
-			   &had->credentials.target_secret);
+			   &current->credentials.target_secret);
 }
 
 /*
@@ -246,19 +246,19 @@ static int check_secrets(const struct login_change *change, const struct target 
 	const struct session *session;
 	bool same = false;
 
-	if (!change->stays.proof)
+	if (!change->stays.mutual)
 		return 0;
 	list_for_each(record, &target->login_records, of_target)
-		same |= meets_own_secret(change, &record->address, record->options);
+		same |= equals_target_secret(change, &record->address, record->options);
 	list_for_each(session, &target->sessions, of_target)
-		same |= meets_own_secret(change, &session->identity.address, session->options);
+		same |= equals_target_secret(change, &session->identity.address, session->options);
 	return same ? fault_set(fault, -EINVAL, "the target's secret is the same as ours: both must differ") : 0;
 }
 
 /*
  * Returns true if the spelling of the name is already known from an instance or a successful login.
  */
-static bool is_spelled(const struct target *target)
+static bool has_known_spelling(const struct target *target)
 {
 	const struct session *session;
 
@@ -277,7 +277,7 @@ static int begin(struct login_change *change, struct fault *fault)
 	int code;
 
 	if (!target || (!target_is_reported(target) && list_empty(&target->sessions) && !change->unlisted))
-		return fault_because(fault, CAUSE_NO_TARGET, -ENOENT,
+		return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
 				     "%s is not known; add a portal that reports it, or the target",
 				     change->target_name);
 	code = check_files(change, target, fault);
@@ -287,15 +287,15 @@ static int begin(struct login_change *change, struct fault *fault)
 		code = check_secrets(change, target, fault);
 	if (code < 0)
 		return code;
-	if (change->unlisted && !is_spelled(target))
-		target_spell(target, change->spelling);
-	code = login_want(change, target, fault);
+	if (change->unlisted && !has_known_spelling(target))
+		target_set_spelling(target, change->spelling);
+	code = login_select_sessions(change, target, fault);
 	if (code == 0 && stores_any(change))
 		code = store_logins(change, target, fault);
 	else if (code == 0)
 		finish(change, 0, NULL);
 	if (code < 0)
-		target_tidy(target);
+		target_free_if_unused(target);
 	return code;
 }
 
@@ -339,10 +339,10 @@ static int read_portals(struct login_change *change, const char *const *portals,
 	return code;
 }
 
-static int read_ways(struct login_change *change, const struct manager_login_options *options,
+static int read_interfaces(struct login_change *change, const struct manager_login_options *options,
 		     struct fault *fault)
 {
-	const int code = login_ways_check(options, fault);
+	const int code = login_interfaces_check(options, fault);
 
 	for (size_t i = 0; code == 0 && options && i < options->from_count; i++) {
 		snprintf(change->from_texts[i], sizeof(change->from_texts[i]), "%s", options->from[i]);
@@ -356,7 +356,7 @@ static int read_ways(struct login_change *change, const struct manager_login_opt
 static int read_target(struct login_change *change, const char *target, struct fault *fault)
 {
 	if (scsi_port_find(change->manager, target))
-		return fault_because(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
+		return fault_set_cause(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
 				     "%s is a port of another transport than iSCSI: the kernel "
 				     "owns it",
 				     target);
@@ -382,10 +382,10 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	change->unlisted = options && options->unlisted && portal_count > 0;
 	if (options && options->file)
 		snprintf(change->file, sizeof(change->file), "%s", options->file);
-	change->stays = options_credentials_unsaid(options);
+	change->stays = options_credentials_omitted(options);
 	change->only_store = options && options->persistent_only;
 	change->persistent = options && (options->persistent || options->persistent_only);
-	change->says_initiator = options && options->initiator;
+	change->sets_initiator = options && options->initiator;
 	if (change->sessions > LOGIN_SESSIONS_MAX)
 		return fault_set(fault, -EINVAL, "sessions=%u: must be 1 to %d", change->sessions,
 				 LOGIN_SESSIONS_MAX);
@@ -395,12 +395,12 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	if (code == 0)
 		code = options_from_login(manager, options, &change->said, fault);
 	if (code == 0)
-		code = read_ways(change, options, fault);
+		code = read_interfaces(change, options, fault);
 	if (code == 0)
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
 		return code;
-	command_brings_maps(change->command);
+	command_await_maps(change->command);
 	if (first_change(manager, change->target_name) == change)
 		code = begin(change, fault);
 	if (code < 0)

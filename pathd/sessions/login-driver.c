@@ -32,7 +32,7 @@ static void close_link(struct login_driver *driver)
 	login_pdus_stop(driver);
 	resolve_cancel(take(link->resolve));
 	ipsec_wait_stop(&link->keys);
-	link->tied_ms = 0;
+	link->ipsec_pinned_ms = 0;
 	link->io = sd_event_source_disable_unref(link->io);
 	if (link->fd >= 0)
 		close(link->fd);
@@ -47,7 +47,7 @@ static void free_driver(struct login_driver *driver)
 	secret_memory_free(driver, sizeof(*driver));
 }
 
-bool login_driver_is_heard(const struct login_driver *driver)
+bool login_driver_is_connected(const struct login_driver *driver)
 {
 	return driver && driver->phase == LOGIN_PHASE_LOGGING_IN;
 }
@@ -98,13 +98,13 @@ static void describe_local(int fd, char text[LOGIN_LOCAL_SIZE])
 	snprintf(text, LOGIN_LOCAL_SIZE, format, host, port);
 }
 
-static const union resolve_address *present_address(const struct login_driver *driver)
+static const union resolve_address *current_address(const struct login_driver *driver)
 {
 	return &driver->link.addresses[driver->link.address_next - 1];
 }
 
 /* Caches the address at which a named host has sent a Login Response. */
-static void note_host(struct login_driver *driver)
+static void cache_host_address(struct login_driver *driver)
 {
 	const struct login_link *link = &driver->link;
 
@@ -117,7 +117,7 @@ static void note_host(struct login_driver *driver)
  * Returns true if the error means that no host responded. A refused connection is a response.
  * -ENOENT means that the host name does not exist.
  */
-static bool is_silence(int code)
+static bool is_no_response(int code)
 {
 	return code == -ETIMEDOUT || code == -EHOSTUNREACH || code == -ENETUNREACH || code == -ENOENT;
 }
@@ -129,7 +129,7 @@ static void report(struct login_driver *driver)
 		.retry = driver->retry,
 		.address = driver->address,
 		.redirected = driver->redirects.count > 1,
-		.ipsec = driver->link.tied_ms != 0,
+		.ipsec = driver->link.ipsec_pinned_ms != 0,
 		.moved = driver->moved,
 		.moved_to = driver->moved_to,
 	};
@@ -141,11 +141,11 @@ static void report(struct login_driver *driver)
 		&driver->fault.text[0]);
 	if (driver->fault.code < 0) {
 		result.fault = &driver->fault;
-		result.absent = !driver->heard && is_silence(driver->fault.code);
+		result.absent = !driver->heard && is_no_response(driver->fault.code);
 		result.slow = driver->slow || iscsi_login_status(driver->login) >> 8 == 3;
 	} else {
-		note_host(driver);
-		result.peer = *present_address(driver);
+		cache_host_address(driver);
+		result.peer = *current_address(driver);
 		describe_local(driver->link.fd, result.local);
 		interface_of(driver->link.fd, result.interface);
 		result.negotiated = iscsi_login_negotiated(driver->login);
@@ -175,7 +175,7 @@ void login_fail(struct login_driver *driver, int error, const char *what)
 
 static void begin_hop(struct login_driver *driver);
 
-void login_follow(struct login_driver *driver)
+void login_follow_redirect(struct login_driver *driver)
 {
 	const struct iscsi_login_redirect *redirect = iscsi_login_redirect(driver->login);
 
@@ -183,10 +183,10 @@ void login_follow(struct login_driver *driver)
 		login_end(driver, ISCSI_LOGIN_RETRY_LATER);
 		return;
 	}
-	note_host(driver);
+	cache_host_address(driver);
 	driver->address = redirect->address;
-	driver->detoured |= !redirect->permanent;
-	if (!driver->detoured) {
+	driver->had_temporary_redirect |= !redirect->permanent;
+	if (!driver->had_temporary_redirect) {
 		driver->moved = true;
 		driver->moved_to = redirect->address;
 	}
@@ -255,12 +255,12 @@ static void begin_login(struct login_driver *driver)
 
 static void connect_next(struct login_driver *driver);
 
-static void tell_ipsec(struct login_driver *driver, bool answered)
+static void report_connect_to_ipsec(struct login_driver *driver, bool answered)
 {
-	struct ipsec_portal *portal = ipsec_find(driver->plan.manager, present_address(driver));
+	struct ipsec_portal *portal = ipsec_find(driver->plan.manager, current_address(driver));
 
-	if (portal && driver->link.tied_ms != 0)
-		ipsec_on_connect(portal, answered, driver->link.tied_ms);
+	if (portal && driver->link.ipsec_pinned_ms != 0)
+		ipsec_on_connect(portal, answered, driver->link.ipsec_pinned_ms);
 }
 
 static void on_connected(struct login_driver *driver)
@@ -270,7 +270,7 @@ static void on_connected(struct login_driver *driver)
 
 	if (getsockopt(driver->link.fd, SOL_SOCKET, SO_ERROR, &error, &length) < 0)
 		error = errno;
-	tell_ipsec(driver, error == 0 || error == ECONNREFUSED);
+	report_connect_to_ipsec(driver, error == 0 || error == ECONNREFUSED);
 	if (error == 0) {
 		begin_login(driver);
 		return;
@@ -290,7 +290,7 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 		on_connected(driver);
 		break;
 	case LOGIN_PHASE_LOGGING_IN:
-		login_pdus_move(driver);
+		login_pdus_transfer(driver);
 		break;
 	case LOGIN_PHASE_RESOLVING:
 	case LOGIN_PHASE_KEYING:
@@ -301,7 +301,7 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 }
 
 /* The zone of a link-local address determines the interface. */
-static const char *leaves_by(const struct login_driver *driver)
+static const char *outgoing_interface(const struct login_driver *driver)
 {
 	const char *zone = strchr(driver->address.host, '%');
 
@@ -312,10 +312,10 @@ static const char *leaves_by(const struct login_driver *driver)
  * Starts a non-blocking connect. Returns 0 or a positive errno. If ->fault is set as well, other
  * addresses are not worth trying. @protection may be NULL.
  */
-static int dial(struct login_driver *driver, const union resolve_address *address,
+static int start_connect(struct login_driver *driver, const union resolve_address *address,
 		const struct xfrm_protection *protection)
 {
-	const char *from = leaves_by(driver);
+	const char *from = outgoing_interface(driver);
 	const socklen_t length = address->any.sa_family == AF_INET6 ? sizeof(address->in6)
 								    : sizeof(address->in);
 	const int on = 1;
@@ -330,7 +330,7 @@ static int dial(struct login_driver *driver, const union resolve_address *addres
 		return -driver->fault.code;
 	if (protection && xfrm_pin(driver->link.fd, address->any.sa_family, protection, &driver->fault) < 0)
 		return -driver->fault.code;
-	driver->link.tied_ms = protection ? loop_now_ms(driver->event) : 0;
+	driver->link.ipsec_pinned_ms = protection ? loop_now_ms(driver->event) : 0;
 	if (connect(driver->link.fd, &address->any, length) < 0 && errno != EINPROGRESS)
 		return errno;
 	result = sd_event_add_io(driver->event, &driver->link.io, driver->link.fd, EPOLLOUT, on_io,
@@ -354,11 +354,11 @@ static uint64_t connect_share_ms(const struct login_driver *driver, uint64_t now
  * Returns 0 if the connect is in progress or the login has failed. A positive errno means that the
  * caller should try the next address.
  */
-static int connect_present(struct login_driver *driver, const struct xfrm_protection *protection)
+static int connect_current(struct login_driver *driver, const struct xfrm_protection *protection)
 {
 	struct login_link *link = &driver->link;
 	const uint64_t now_ms = loop_now_ms(driver->event);
-	const int error = dial(driver, present_address(driver), protection);
+	const int error = start_connect(driver, current_address(driver), protection);
 
 	if (driver->fault.code < 0) {
 		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
@@ -393,7 +393,7 @@ static void on_keys(struct ipsec_wait *wait, const struct xfrm_protection *prote
 		    const struct fault *fault)
 {
 	struct login_driver *driver = container_of(wait, struct login_driver, link.keys);
-	const int error = fault ? -fault->code : connect_present(driver, protection);
+	const int error = fault ? -fault->code : connect_current(driver, protection);
 
 	if (error == 0)
 		return;
@@ -414,18 +414,18 @@ static int await_keys(struct login_driver *driver, struct ipsec_portal *portal)
 
 	link->addresses[link->address_next - 1] = portal->address; /* not the IPv4-mapped form */
 	link->keys.done = on_keys;
-	if (ipsec_wait_start(portal, leaves_by(driver), &link->keys) < 0)
+	if (ipsec_wait_start(portal, outgoing_interface(driver), &link->keys) < 0)
 		return ENOMEM;
 	driver->phase = LOGIN_PHASE_KEYING;
 	login_arm_timer(driver);
 	return 0;
 }
 
-static void refuse_hop(struct login_driver *driver)
+static void reject_redirect(struct login_driver *driver)
 {
 	char where[ISCSI_ADDRESS_TEXT_SIZE];
 
-	fault_because(&driver->fault, CAUSE_IPSEC_REDIRECT, -ENOLINK,
+	fault_set_cause(&driver->fault, CAUSE_IPSEC_REDIRECT, -ENOLINK,
 		      "a portal with IPsec sends the login to %s, which has none",
 		      iscsi_address_format(&driver->address, false, where));
 	login_end(driver, ISCSI_LOGIN_RETRY_LATER);
@@ -437,7 +437,7 @@ static void connect_next(struct login_driver *driver)
 	int error = ETIMEDOUT;
 
 	if (link->address_next == 0 && !has_next(driver)) {
-		refuse_hop(driver);
+		reject_redirect(driver);
 		return;
 	}
 	while (has_next(driver)) {
@@ -447,7 +447,7 @@ static void connect_next(struct login_driver *driver)
 		if (!portal && driver->ipsec_only)
 			continue;
 		close_link(driver);
-		error = portal ? await_keys(driver, portal) : connect_present(driver, NULL);
+		error = portal ? await_keys(driver, portal) : connect_current(driver, NULL);
 		if (error == 0)
 			return;
 	}
@@ -455,7 +455,7 @@ static void connect_next(struct login_driver *driver)
 }
 
 /* Connects to the cached address of the host. Returns false if the host was never reached. */
-static bool connect_as_before(struct login_driver *driver)
+static bool connect_cached(struct login_driver *driver)
 {
 	struct login_link *link = &driver->link;
 
@@ -470,7 +470,7 @@ static bool connect_as_before(struct login_driver *driver)
 	 */
 	if (!ipsec_find(driver->plan.manager, &link->addresses[0]) &&
 	    ipsec_find_named(driver->plan.manager, &driver->address))
-		link->address_count = known_hosts_get_answer(driver->plan.hosts, driver->address.host,
+		link->address_count = known_hosts_get_resolved(driver->plan.hosts, driver->address.host,
 							     driver->address.port, link->addresses);
 	link->address_next = 0;
 	connect_next(driver);
@@ -482,7 +482,7 @@ static void on_resolved(void *owner, const struct resolve_result *result)
 	struct login_driver *driver = owner;
 
 	driver->link.resolve = NULL;
-	if (result->code < 0 && connect_as_before(driver))
+	if (result->code < 0 && connect_cached(driver))
 		return;
 	if (result->code < 0) {
 		driver->fault = *result->fault;
@@ -491,7 +491,7 @@ static void on_resolved(void *owner, const struct resolve_result *result)
 		return;
 	}
 	if (driver->plan.hosts)
-		known_hosts_put_answer(driver->plan.hosts, driver->address.host, result->addresses, result->count);
+		known_hosts_put_resolved(driver->plan.hosts, driver->address.host, result->addresses, result->count);
 	memcpy(driver->link.addresses, result->addresses,
 	       result->count * sizeof(result->addresses[0]));
 	driver->link.address_count = result->count;
@@ -512,7 +512,7 @@ static void begin_hop(struct login_driver *driver)
 		connect_next(driver);
 		return;
 	}
-	if (driver->plan.recalls && connect_as_before(driver))
+	if (driver->plan.use_cached_address && connect_cached(driver))
 		return;
 	driver->phase = LOGIN_PHASE_RESOLVING;
 	link->step_deadline_ms = now_ms + (MAX_OF(driver->deadline_ms, now_ms) - now_ms) / 2;
@@ -536,8 +536,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	if (unanswered) {
-		neighbour_ask_anew(driver->pool, present_address(driver), interface_bound(driver->link.fd));
-		tell_ipsec(driver, false);
+		neighbour_reset_incomplete(driver->pool, current_address(driver), interface_bound(driver->link.fd));
+		report_connect_to_ipsec(driver, false);
 	}
 	if (driver->phase == LOGIN_PHASE_KEYING && now_ms >= driver->deadline_ms) {
 		ipsec_wait_explain(&driver->link.keys, &driver->fault);
@@ -552,7 +552,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		return 0;
 	}
 	if (driver->phase == LOGIN_PHASE_RESOLVING) {
-		if (connect_as_before(driver))
+		if (connect_cached(driver))
 			return 0;
 		driver->link.step_deadline_ms = driver->deadline_ms;
 	}

@@ -50,7 +50,7 @@ struct login_plan {
 	struct manager *manager;    /* for the list of IPsec portals; never NULL */
 	/* cache of host addresses, which must outlive the login; or NULL */
 	struct known_hosts *hosts;
-	bool recalls; /* use the cached address, if there is one, instead of resolving */
+	bool use_cached_address; /* use the cached address, if there is one, instead of resolving */
 	struct iscsi_isid isid;
 	struct iscsi_offer offer;
 	uint32_t response_timeout_ms;
@@ -107,7 +107,7 @@ int login_driver_start(struct sd_event *event, struct pool *pool, const struct l
  * login_driver_is_connected - return true if TCP is connected and the login is in progress. False
  * for NULL.
  */
-bool login_driver_is_heard(const struct login_driver *driver);
+bool login_driver_is_connected(const struct login_driver *driver);
 
 /**
  * login_driver_cancel - abort the login and close its socket, without a callback. NULL is allowed.

@@ -26,7 +26,7 @@ struct login_link {
 	size_t address_next;
 	uint64_t step_deadline_ms; /* for the current lookup or connect; valid until connected */
 	struct ipsec_wait keys;
-	uint64_t tied_ms; /* when the socket was pinned to IPsec; 0: not pinned */
+	uint64_t ipsec_pinned_ms; /* when the socket was pinned to IPsec; 0: not pinned */
 	bool named; /* the current hop has a host name, not a numeric address */
 	bool carried; /* the data plane transfers the PDUs; login_close() must be called */
 };
@@ -45,7 +45,7 @@ struct login_driver {
 	struct iscsi_redirects redirects;
 	struct iscsi_address address; /* of the current hop */
 	bool moved;                   /* the first redirect was permanent */
-	bool detoured;                /* a temporary redirect occurred, so ->moved_to is final */
+	bool had_temporary_redirect;                /* a temporary redirect occurred, so ->moved_to is final */
 	struct iscsi_address moved_to;
 	struct fault fault;           /* valid when code < 0 */
 	enum iscsi_login_retry retry;
@@ -62,7 +62,7 @@ void login_fail(struct login_driver *driver, int error, const char *what);
 /** Reports that full-feature phase was reached: calls the callback and frees the driver. */
 void login_finish(struct login_driver *driver);
 /** Follows the redirect in the last Login Response. */
-void login_follow(struct login_driver *driver);
+void login_follow_redirect(struct login_driver *driver);
 void login_arm_timer(struct login_driver *driver);
 
 /* login-pdus.c */
@@ -72,6 +72,6 @@ void login_arm_timer(struct login_driver *driver);
  */
 void login_pdus_start(struct login_driver *driver);
 /** Sends and receives what the socket allows. Call it when the socket is ready. */
-void login_pdus_move(struct login_driver *driver);
+void login_pdus_transfer(struct login_driver *driver);
 /** Stops the PDU transfer on the current connection. */
 void login_pdus_stop(struct login_driver *driver);

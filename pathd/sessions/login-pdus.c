@@ -18,7 +18,7 @@
  * Feeds received bytes to the state machine. Returns true if the login continues on this
  * connection.
  */
-static bool take_in(struct login_driver *driver, const uint8_t *bytes, size_t length)
+static bool process_input(struct login_driver *driver, const uint8_t *bytes, size_t length)
 {
 	const int action = iscsi_login_receive(driver->login, bytes, length,
 					       loop_now_ms(driver->event), &driver->fault);
@@ -28,7 +28,7 @@ static bool take_in(struct login_driver *driver, const uint8_t *bytes, size_t le
 		return false;
 	}
 	if (action == ISCSI_LOGIN_REDIRECT) {
-		login_follow(driver);
+		login_follow_redirect(driver);
 		return false;
 	}
 	return action != ISCSI_LOGIN_FINISH;
@@ -74,7 +74,7 @@ static bool receive_some(struct login_driver *driver)
 			   "lost the connection during login to");
 		return false;
 	}
-	return take_in(driver, bytes, (size_t)got);
+	return process_input(driver, bytes, (size_t)got);
 }
 
 static void want_events(struct login_driver *driver)
@@ -86,7 +86,7 @@ static void want_events(struct login_driver *driver)
 	sd_event_source_set_io_events(driver->link.io, pending > 0 ? EPOLLOUT : EPOLLIN);
 }
 
-void login_pdus_move(struct login_driver *driver)
+void login_pdus_transfer(struct login_driver *driver)
 {
 	const struct login_link link = driver->link;
 
@@ -135,7 +135,7 @@ static void on_received(void *owner, const uint8_t *pdu, size_t length)
 			login_fail(driver, EPROTO, "unasked data during login from");
 			return;
 		}
-		more = take_in(driver, pdu, piece);
+		more = process_input(driver, pdu, piece);
 		pdu += piece;
 		length -= piece;
 	}
@@ -176,7 +176,7 @@ void login_pdus_start(struct login_driver *driver)
 	if (code == -ENOENT) {
 		driver->fault.code = 0;
 		sd_event_source_set_enabled(driver->link.io, SD_EVENT_ON);
-		login_pdus_move(driver);
+		login_pdus_transfer(driver);
 	} else if (code < 0) {
 		login_end(driver, ISCSI_LOGIN_RETRY_SOON);
 	} else {

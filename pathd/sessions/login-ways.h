@@ -4,10 +4,10 @@
 
 #include "sessions.h"
 
-#define LOGIN_WAYS_MAX 16 /* our limit: interfaces for one portal */
+#define LOGIN_INTERFACES_MAX 16 /* our limit: interfaces for one portal */
 
-struct login_ways {
-	char from[LOGIN_WAYS_MAX][PLANE_FROM_SIZE]; /* "": chosen by routing */
+struct login_interfaces {
+	char from[LOGIN_INTERFACES_MAX][PLANE_FROM_SIZE]; /* "": chosen by routing */
 	size_t count; /* 0: none of the requested interfaces reaches the portal */
 };
 
@@ -15,24 +15,24 @@ struct login_ways {
  * login_interfaces_check - check that each entry is an interface, an address or "all". Returns 0,
  * or -EINVAL in @fault.
  */
-int login_ways_check(const struct manager_login_options *options, struct fault *fault);
+int login_interfaces_check(const struct manager_login_options *options, struct fault *fault);
 
 /**
  * login_interfaces_explicit - return true if an entry other than "all" is given, which makes
  * link-local portals reachable.
  */
-bool login_ways_named(const struct manager_login_options *options);
+bool login_interfaces_explicit(const struct manager_login_options *options);
 
 /**
  * login_interfaces_same - return true if @a and @b currently refer to the same interface, or both
  * are empty.
  */
-bool login_ways_same(const char *a, const char *b);
+bool login_interfaces_same(const char *a, const char *b);
 
 /**
  * login_interfaces_include - return true if @options list @from, list "all", or list no interface.
  */
-bool login_ways_has(const struct manager_login_options *options, const char *from);
+bool login_interfaces_include(const struct manager_login_options *options, const char *from);
 
 /**
  * login_interfaces_find - determine which of the requested interfaces to use for @address.
@@ -40,8 +40,8 @@ bool login_ways_has(const struct manager_login_options *options, const char *fro
  * "all" selects every interface that has the portal on its link. If no interface is requested,
  * those of the stored logins and existing sessions are used.
  */
-void login_ways_find(const struct target *target, const struct iscsi_address *address,
-		     const struct manager_login_options *options, struct login_ways *out);
+void login_interfaces_find(const struct target *target, const struct iscsi_address *address,
+		     const struct manager_login_options *options, struct login_interfaces *out);
 
 /**
  * login_interfaces_session - return the session number @index (from 0) among those to @address that
@@ -49,5 +49,5 @@ void login_ways_find(const struct target *target, const struct iscsi_address *ad
  * @include_usable: continue counting with sessions that can be bound to @from or can substitute for
  *   such a session
  */
-struct session *login_ways_session(const struct target *target, const struct iscsi_address *address,
-				   const char *from, size_t index, bool or_could);
+struct session *login_interfaces_session(const struct target *target, const struct iscsi_address *address,
+				   const char *from, size_t index, bool include_usable);

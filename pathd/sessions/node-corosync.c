@@ -13,13 +13,13 @@
 #include "pathd/state/pool.h"
 #include "manager/timer.h"
 
-#define FIRST_PAUSE_MS 10000 /* poll interval until corosync first responds */
-#define PAUSE_MS 60000
+#define FIRST_INTERVAL_MS 10000 /* poll interval until corosync first responds */
+#define POLL_INTERVAL_MS 60000
 
 /* Owned by the pool job, because a thread may still be blocked in it when the manager is freed. */
-struct question {
+struct query {
 	struct pool_job job;
-	manager_ids_fn ask;
+	manager_ids_fn read_ids;
 	struct corosync_watch *watch; /* NULL: the result is no longer needed */
 	uint64_t cluster_id;
 	uint16_t node_id;
@@ -29,70 +29,70 @@ struct question {
 struct corosync_watch {
 	struct manager *manager;
 	sd_event_source *timer;
-	struct question *question; /* in progress, or NULL */
+	struct query *query; /* in progress, or NULL */
 	bool answered;
-	int told; /* the error that was logged last; 0: none */
+	int logged_error; /* the error that was logged last; 0: none */
 };
 
 static void run(struct pool_job *job)
 {
-	struct question *question = container_of(job, struct question, job);
+	struct query *query = container_of(job, struct query, job);
 
-	question->ask(&question->cluster_id, &question->node_id, &question->fault);
+	query->read_ids(&query->cluster_id, &query->node_id, &query->fault);
 }
 
-static void keep_ids(struct manager *manager, const struct question *question)
+static void store_ids(struct manager *manager, const struct query *query)
 {
 	struct store_node node = manager->node.planned;
 	struct fault fault = { 0 };
 
-	if (node.cluster_id == question->cluster_id && node.node_id == question->node_id)
+	if (node.cluster_id == query->cluster_id && node.node_id == query->node_id)
 		return;
-	node.cluster_id = question->cluster_id;
-	node.node_id = question->node_id;
+	node.cluster_id = query->cluster_id;
+	node.node_id = query->node_id;
 	if (node_store(manager, &node, NULL, &fault) < 0)
 		log_line(LOG_LEVEL_ERROR, "corosync's ids are not taken: %s", fault.text);
 }
 
-static void take_answer(struct corosync_watch *watch, const struct question *question)
+static void handle_result(struct corosync_watch *watch, const struct query *query)
 {
-	const struct fault *fault = &question->fault;
+	const struct fault *fault = &query->fault;
 
 	if (fault->code == 0)
-		keep_ids(watch->manager, question);
-	else if (fault->code != watch->told)
+		store_ids(watch->manager, query);
+	else if (fault->code != watch->logged_error)
 		log_line(LOG_LEVEL_WARNING, "no new ids for reservation keys: %s", fault->text);
-	watch->told = fault->code;
+	watch->logged_error = fault->code;
 	watch->answered |= fault->code != -EAGAIN;
 	timer_set(watch->timer, manager_now_ms(watch->manager) +
-					(watch->answered ? PAUSE_MS : FIRST_PAUSE_MS));
+					(watch->answered ? POLL_INTERVAL_MS : FIRST_INTERVAL_MS));
 }
 
 static void on_done(struct pool_job *job)
 {
-	cleanup(freep) struct question *question = container_of(job, struct question, job);
+	cleanup(freep) struct query *query = container_of(job, struct query, job);
 
-	if (!question->watch)
+	if (!query->watch)
 		return;
-	question->watch->question = NULL;
+	query->watch->query = NULL;
 	if (!job->cancelled)
-		take_answer(question->watch, question);
+		handle_result(query->watch, query);
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct corosync_watch *watch = owner;
-	struct question *question = calloc(1, sizeof(*question));
+	struct query *query = calloc(1, sizeof(*query));
 
-	if (!question) {
-		timer_set(watch->timer, manager_now_ms(watch->manager) + PAUSE_MS);
+	if (!query) {
+		timer_set(watch->timer, manager_now_ms(watch->manager) + POLL_INTERVAL_MS);
 		return 0;
 	}
-	question->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_LANE_ANY };
-	question->ask = watch->manager->setup.ask_ids;
-	question->watch = watch;
-	watch->question = question;
-	pool_submit(watch->manager->setup.pool, &question->job);
+	query->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	query->read_ids = watch->manager->setup.read_cluster_ids;
+	query->watch = watch;
+	watch->query = query;
+	pool_submit(watch->manager->setup.pool, &query->job);
 	return 0;
 }
 
@@ -114,8 +114,8 @@ void corosync_watch_free(struct corosync_watch *watch)
 {
 	if (!watch)
 		return;
-	if (watch->question)
-		watch->question->watch = NULL;
+	if (watch->query)
+		watch->query->watch = NULL;
 	sd_event_source_disable_unref(watch->timer);
 	free(watch);
 }

@@ -36,7 +36,7 @@ static void find_ids(const struct manager *manager, struct manager_node_ids *out
 /*
  * Only warns. Registered keys are changed only by command, because peers identify the node by them.
  */
-static void tell_change(struct manager *manager, uint64_t before)
+static void warn_key_changed(struct manager *manager, uint64_t before)
 {
 	char old_key[RESERVATION_KEY_TEXT_SIZE], new_key[RESERVATION_KEY_TEXT_SIZE];
 	const struct map_record *record;
@@ -48,7 +48,7 @@ static void tell_change(struct manager *manager, uint64_t before)
 		return;
 	reservation_key_format(before, old_key);
 	reservation_key_format(manager->node.key, new_key);
-	events_tell(manager->events, EVENT_RESERVATION_KEY_CHANGED,
+	events_report(manager->events, EVENT_RESERVATION_KEY_CHANGED,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name,
 					     old_key, new_key },
 		    "another reservation key; %zu maps keep theirs until `pathctl pr rekey`",
@@ -68,7 +68,7 @@ void node_ids_read(struct manager *manager)
 	if (manager->node.key == before)
 		return;
 	if (before != 0)
-		tell_change(manager, before);
+		warn_key_changed(manager, before);
 	list_for_each(map, &manager->maps, node)
 		map_touch(map);
 }
@@ -88,10 +88,10 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 	struct store_node node = manager->node.planned;
 
 	if ((cluster_id && config->cluster_id) || (node_id && config->node_id))
-		return fault_because(fault, CAUSE_SET_ELSEWHERE, -EPERM,
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				     "pathd.conf sets it; change it there");
 	if (manager->node.corosync)
-		return fault_because(fault, CAUSE_SET_ELSEWHERE, -EPERM,
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				     "it comes from corosync: see ids-from in pathd.conf");
 	if (cluster_id)
 		node.cluster_id = cluster_id;

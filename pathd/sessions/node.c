@@ -18,7 +18,7 @@ struct node_change {
 	struct command *command;
 };
 
-static void adopt_name(struct manager *manager)
+static void select_name(struct manager *manager)
 {
 	struct manager_node *node = &manager->node;
 	const struct config *config = manager->setup.config;
@@ -69,7 +69,7 @@ static int find_name(const struct manager *manager, const struct store_image *im
  * Stores the first name, so that later changes of its source have no effect. Targets grant access
  * by this name.
  */
-static int keep_first_name(struct manager *manager, const struct store_image *image,
+static int store_first_name(struct manager *manager, const struct store_image *image,
 			   struct fault *fault)
 {
 	struct store_change put = { .kind = STORE_PUT_NODE, .node = image->node };
@@ -118,7 +118,7 @@ const struct secret_sealed *node_target_secret(const struct manager *manager)
 				    &manager->node.target_secret);
 }
 
-static void keep_file_secret(struct manager *manager, const struct secret_sealed *target)
+static void store_file_secret(struct manager *manager, const struct secret_sealed *target)
 {
 	struct store_change put = { .kind = STORE_PUT_FILE_SECRET, .node.file_secret = *target };
 
@@ -126,7 +126,7 @@ static void keep_file_secret(struct manager *manager, const struct secret_sealed
 		manager_store(manager, &put, 1, NULL, NULL, NULL);
 }
 
-static int keep_secrets(struct manager *manager, const struct file_secrets *secrets,
+static int apply_secrets(struct manager *manager, const struct file_secrets *secrets,
 			struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
@@ -138,8 +138,8 @@ static int keep_secrets(struct manager *manager, const struct file_secrets *secr
 		code = secret_seal(key, &secrets->target, &target, fault);
 	if (code < 0)
 		return code;
-	former_on_target_secret(manager, choose_target_secret(&node->stored.target_secret, &target));
-	keep_file_secret(manager, &target);
+	previous_secret_on_change(manager, choose_target_secret(&node->stored.target_secret, &target));
+	store_file_secret(manager, &target);
 	node->target_secret = target;
 	return 0;
 }
@@ -147,7 +147,7 @@ static int keep_secrets(struct manager *manager, const struct file_secrets *secr
 /*
  * Only warns. A restored host should keep its name, but a clone of a host that still runs must not.
  */
-static void tell_copied(struct manager *manager)
+static void warn_state_copied(struct manager *manager)
 {
 	events_emit(manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, "node", manager->node.name, NULL,
@@ -164,12 +164,12 @@ int node_load(struct manager *manager, const struct store_image *image, struct f
 
 	manager->node.stored = image->node;
 	if (!image->node.name[0] && !manager->setup.config->initiator.name[0] &&
-	    keep_first_name(manager, image, fault) < 0)
+	    store_first_name(manager, image, fault) < 0)
 		return fault->code;
 	manager->node.planned = manager->node.stored;
-	adopt_name(manager);
+	select_name(manager);
 	if (store_was_copied(manager->setup.store))
-		tell_copied(manager);
+		warn_state_copied(manager);
 	node_ids_load(manager);
 	if (manager->setup.config->reservation.ids_from == CONFIG_IDS_COROSYNC &&
 	    corosync_watch_new(manager, &manager->node.corosync, fault) < 0)
@@ -188,8 +188,8 @@ int node_load(struct manager *manager, const struct store_image *image, struct f
 		return 0;
 	}
 	if (manager->node.stored.target_secret.length == 0)
-		manager->node.secret_before = image->node.file_secret;
-	return keep_secrets(manager, &secrets, fault);
+		manager->node.previous_target_secret = image->node.file_secret;
+	return apply_secrets(manager, &secrets, fault);
 }
 
 /* ---- reload ---- */
@@ -210,11 +210,11 @@ static void run_secrets(struct pool_job *job)
 	read_secrets(&reading->chap, &reading->secrets, &reading->fault);
 }
 
-static void take_secrets(struct manager *manager, struct secrets_job *reading)
+static void finish_secrets_job(struct manager *manager, struct secrets_job *reading)
 {
 	manager->node.reading = NULL;
 	if (reading->fault.code < 0 ||
-	    keep_secrets(manager, &reading->secrets, &reading->fault) < 0)
+	    apply_secrets(manager, &reading->secrets, &reading->fault) < 0)
 		manager_on_config(manager, &reading->fault, "the CHAP secrets stay as they were");
 }
 
@@ -223,11 +223,11 @@ static void on_secrets(struct pool_job *job)
 	struct secrets_job *reading = container_of(job, struct secrets_job, job);
 
 	if (reading->manager)
-		take_secrets(reading->manager, reading);
+		finish_secrets_job(reading->manager, reading);
 	secret_memory_free(reading, sizeof(*reading));
 }
 
-static void forget_reading(struct manager_node *node)
+static void abandon_secrets_job(struct manager_node *node)
 {
 	if (node->reading)
 		node->reading->manager = NULL;
@@ -240,14 +240,14 @@ void node_reload_secrets(struct manager *manager)
 
 	if (!reading)
 		return;
-	forget_reading(&manager->node);
+	abandon_secrets_job(&manager->node);
 	manager->node.reading = reading;
 	reading->manager = manager;
 	reading->chap = manager->setup.config->chap;
 	reading->job = (struct pool_job){
 		.run = run_secrets,
 		.done = on_secrets,
-		.lane = POOL_LANE_FILES,
+		.lane = POOL_QUEUE_FILES,
 	};
 	pool_submit(manager->setup.pool, &reading->job);
 }
@@ -257,7 +257,7 @@ struct kept_name {
 	char text[ISCSI_NAME_SIZE];
 };
 
-const char *node_keep_name(struct manager *manager, const char *name)
+const char *node_intern_name(struct manager *manager, const char *name)
 {
 	struct kept_name *kept;
 
@@ -281,7 +281,7 @@ void node_free(struct manager *manager)
 		free(manager->node.names);
 		manager->node.names = next;
 	}
-	forget_reading(&manager->node);
+	abandon_secrets_job(&manager->node);
 	corosync_watch_free(manager->node.corosync);
 }
 
@@ -306,10 +306,10 @@ static void on_stored(void *owner, int code, const struct fault *fault)
 		if (manager->node.changing == 0)
 			manager->node.planned = manager->node.stored;
 	} else {
-		former_on_target_secret(manager, choose_target_secret(&change->node.target_secret,
+		previous_secret_on_change(manager, choose_target_secret(&change->node.target_secret,
 								      &manager->node.target_secret));
 		manager->node.stored = change->node;
-		adopt_name(manager);
+		select_name(manager);
 		node_ids_read(manager);
 		isns_servers_on_name(manager);
 		events_emit(manager->events,
@@ -359,7 +359,7 @@ int node_set(struct manager *manager, const struct store_node *node, const struc
 	     struct fault *fault)
 {
 	if (is_stored(manager, node))
-		return command_unneeded(manager, reply, "node", "the node is so already", fault);
+		return command_reply_unchanged(manager, reply, "node", "the node is so already", fault);
 	return node_store(manager, node, reply, fault);
 }
 
@@ -370,7 +370,7 @@ int manager_node_set_name(struct manager *manager, const char *name,
 	int code;
 
 	if (manager->node.source == MANAGER_NAME_CONFIGURED)
-		return fault_because(fault, CAUSE_SET_ELSEWHERE, -EPERM,
+		return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM,
 				     "pathd.conf sets the name; change it there");
 	code = iscsi_name_fold(name, node.name, fault);
 	if (code < 0)
@@ -397,10 +397,10 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 			  const struct manager_reply *reply, struct fault *fault)
 {
 	if (chap->target)
-		return fault_because(fault, CAUSE_GIVEN_ELSEWHERE, -EOPNOTSUPP,
+		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
 				     "give the credentials of one target with target add or login");
 	if (!chap->incoming)
-		return fault_because(fault, CAUSE_GIVEN_ELSEWHERE, -EOPNOTSUPP,
+		return fault_set_cause(fault, CAUSE_CREDENTIALS_NOT_GLOBAL, -EOPNOTSUPP,
 				     "give our user and secret with the portal, target or login");
 	return set_target_secret(manager, chap, reply, fault);
 }

@@ -8,8 +8,8 @@
 #include "pace.h"
 
 struct isns_server;
-struct proof;
-struct portal_answer;
+struct write_drain;
+struct portal_result;
 
 /* ---- portals and targets ---- */
 
@@ -28,8 +28,8 @@ struct portal {
 	uint64_t discovered_us;
 	unsigned int auth_attempt; /* of the running discovery, for iscsi_chap_offer() */
 	struct discovery_run *run; /* the running SendTargets discovery, or NULL */
-	struct portal_answer *answer; /* discovery result that is being applied, or NULL */
-	struct kept_answer *kept;  /* last result, while it is being stored; or NULL */
+	struct portal_result *answer; /* discovery result that is being applied, or NULL */
+	struct portal_result_writer *kept;  /* last result, while it is being stored; or NULL */
 	sd_event_source *ask_again; /* timer for the next discovery; created on first use */
 	uint32_t pause_ms;          /* current retry delay; 0: the last discovery succeeded */
 	struct list commands;      /* commands that wait for the discovery */
@@ -37,7 +37,7 @@ struct portal {
 	size_t instance_count;
 	uint32_t answers;          /* number of discovery results so far */
 	/* targets last seen in a result numbered below this are kept if missing */
-	uint32_t spared_below;
+	uint32_t keep_targets_below;
 	struct isns_server *isns;  /* owned; NULL: SendTargets */
 };
 
@@ -73,7 +73,7 @@ struct target {
 	struct list login_records;   /* struct login_record */
 	unsigned int logins_running; /* for login throttling (admission.h) */
 	size_t session_count;
-	uint8_t proven_algorithm;    /* strongest CHAP algorithm it accepted; 0: none */
+	uint8_t best_chap_algorithm;    /* strongest CHAP algorithm it accepted; 0: none */
 	uint32_t number;             /* ID for the data plane; never reused */
 };
 
@@ -96,7 +96,7 @@ struct session_identity {
 /** The current connection of a session, or the previous one while the session is down. */
 struct session_link {
 	struct login_driver *driver;
-	bool asks_only; /* the running login serves only the write drain */
+	bool drain_only; /* the running login serves only the write drain */
 	struct iscsi_negotiated *negotiated; /* of the last login; NULL: never logged in */
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
 	union resolve_address peer; /* valid while logged in; zeroed: unknown */
@@ -120,16 +120,16 @@ struct session_retry {
 	uint64_t not_before_ms; /* from the target's Time2Wait, capped; 0: none */
 	uint32_t pause_ms;      /* the last delay before jitter */
 	uint32_t attempts;      /* failed logins since the last success */
-	struct pace_youth youth;
+	struct backoff_flap_state flap_state;
 	unsigned int auth_attempt; /* for iscsi_chap_offer() */
 	bool absent;               /* no host responded to the last attempt */
-	bool proof_tried;          /* do not drain through another portal again in this outage */
-	bool hurried; /* a slow login is interrupted for the drain only once per outage */
+	bool other_portal_done;          /* do not drain through another portal again in this outage */
+	bool drain_deadline_passed; /* a slow login is interrupted for the drain only once per outage */
 	struct fault fault;     /* why the last attempt failed; code 0: none */
 };
 
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */
-struct session_former {
+struct session_previous {
 	const struct store_options *options; /* previous credentials; shared; NULL: none */
 	uint64_t login_id; /* ID of their record in the state database */
 	const char *name;  /* previous initiator name; NULL: none */
@@ -148,15 +148,15 @@ struct session {
 	uint64_t login_id;            /* persistent record; 0: none */
 	uint64_t boot_login_id;       /* ID of the record that lasts until the host reboots */
 	bool kept_for_boot;           /* that record exists */
-	struct session_former former;
+	struct session_previous former;
 	uint32_t path_timeout_ms; /* value last passed to the data plane */
 	bool told;      /* the error of this outage was logged */
 	bool forgotten; /* plane_ops.session_discard() was already called */
 	struct session_link link;
 	struct session_retry retry;
 	struct admission_request admission;
-	struct proof *proof; /* write drain for its unacknowledged writes, or NULL */
-	bool was_others; /* adopted from another program, which performed the login */
+	struct write_drain *drain; /* write drain for its unacknowledged writes, or NULL */
+	bool foreign_login; /* adopted from another program, which performed the login */
 	uint32_t logins;
 	uint32_t drops;
 	struct list login_commands; /* commands that wait for its login */
@@ -174,7 +174,7 @@ struct login_record {
 	bool awaited;               /* see nexus.awaited */
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
-	bool of_boot;
+	bool boot_scoped;
 	bool former;  /* holds previous credentials; in memory only until its session exists */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */

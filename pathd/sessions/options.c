@@ -143,81 +143,81 @@ void options_merge(struct store_options *over, const struct store_options *under
 	}
 }
 
-void options_change(struct store_options *options, const struct store_options *said)
+void options_change(struct store_options *options, const struct store_options *requested)
 {
-	const uint32_t others = ~(said->values.given | (said->has_auth ? STORE_FROM_AUTH : 0));
+	const uint32_t others = ~(requested->values.given | (requested->has_auth ? STORE_FROM_AUTH : 0));
 
-	options->from_portal = (options->from_portal & others) | said->from_portal;
-	options->from_target = (options->from_target & others) | said->from_target;
+	options->from_portal = (options->from_portal & others) | requested->from_portal;
+	options->from_target = (options->from_target & others) | requested->from_target;
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const enum login_option_number number = login_option_table[i].number;
 
-		if (login_has(&said->values, number))
-			login_set(&options->values, number, said->values.values[number]);
+		if (login_has(&requested->values, number))
+			login_set(&options->values, number, requested->values.values[number]);
 	}
-	if (!said->has_auth)
+	if (!requested->has_auth)
 		return;
 	options->has_auth = true;
-	memcpy(&options->credentials, &said->credentials, sizeof(options->credentials));
+	memcpy(&options->credentials, &requested->credentials, sizeof(options->credentials));
 }
 
-struct credentials_unsaid options_credentials_unsaid(const struct manager_login_options *from)
+struct credentials_omitted options_credentials_omitted(const struct manager_login_options *from)
 {
 	if (!from || !from->amend || !from->has_auth || from->auth == STORE_AUTH_NONE)
-		return (struct credentials_unsaid){ 0 };
-	return (struct credentials_unsaid){
+		return (struct credentials_omitted){ 0 };
+	return (struct credentials_omitted){
 		.user = !from->user,
 		.target_user = !from->target_user && !from->one_way,
-		.proof = from->auth == STORE_AUTH_CHAP && !from->one_way,
+		.mutual = from->auth == STORE_AUTH_CHAP && !from->one_way,
 	};
 }
 
-void options_amend(struct store_credentials *said, struct credentials_unsaid unsaid,
-		   const struct store_credentials *had)
+void options_amend(struct store_credentials *requested, struct credentials_omitted omitted,
+		   const struct store_credentials *current)
 {
-	if (had->auth == STORE_AUTH_NONE)
+	if (current->auth == STORE_AUTH_NONE)
 		return;
-	if (unsaid.user)
-		memcpy(said->user, had->user, sizeof(said->user));
-	if (unsaid.target_user)
-		memcpy(said->target_user, had->target_user, sizeof(said->target_user));
+	if (omitted.user)
+		memcpy(requested->user, current->user, sizeof(requested->user));
+	if (omitted.target_user)
+		memcpy(requested->target_user, current->target_user, sizeof(requested->target_user));
 	/*
 	 * Credentials without their own mutual CHAP setting follow the default target secret, so
 	 * nothing is copied.
 	 */
-	if (unsaid.proof && (had->one_way || had->target_secret.length > 0 || had->target_user[0])) {
-		said->auth = had->auth;
-		said->one_way = had->one_way;
-		said->target_secret = had->target_secret;
+	if (omitted.mutual && (current->one_way || current->target_secret.length > 0 || current->target_user[0])) {
+		requested->auth = current->auth;
+		requested->one_way = current->one_way;
+		requested->target_secret = current->target_secret;
 	}
 }
 
-void options_keep_unsaid(struct store_options *said, const struct manager_login_options *from,
-			 const struct store_options *had)
+void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
+			 const struct store_options *current)
 {
-	struct store_options kept = *had;
+	struct store_options kept = *current;
 
-	options_amend(&said->credentials, options_credentials_unsaid(from), &had->credentials);
-	options_change(&kept, said);
-	*said = kept;
+	options_amend(&requested->credentials, options_credentials_omitted(from), &current->credentials);
+	options_change(&kept, requested);
+	*requested = kept;
 }
 
-bool options_have(const struct manager *manager, const struct store_options *options,
-		  const struct store_options *said)
+bool options_contain(const struct manager *manager, const struct store_options *options,
+		  const struct store_options *requested)
 {
 	const struct secret_key *key = manager->setup.secret_key;
 	const struct store_credentials *a = &options->credentials;
-	const struct store_credentials *b = &said->credentials;
+	const struct store_credentials *b = &requested->credentials;
 
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const enum login_option_number number = login_option_table[i].number;
 
-		if (login_has(&said->values, number) &&
+		if (login_has(&requested->values, number) &&
 		    (!login_has(&options->values, number) ||
-		     options->values.values[number] != said->values.values[number]))
+		     options->values.values[number] != requested->values.values[number]))
 			return false;
 	}
-	return !said->has_auth ||
+	return !requested->has_auth ||
 	       (a->auth == b->auth && (a->one_way || !b->one_way) && strcmp(a->user, b->user) == 0 &&
 		strcmp(a->target_user, b->target_user) == 0 &&
 		secret_same(key, &a->secret, &b->secret) &&
@@ -226,13 +226,13 @@ bool options_have(const struct manager *manager, const struct store_options *opt
 
 bool options_same(const struct manager *manager, const struct store_options *a, const struct store_options *b)
 {
-	return a->has_auth == b->has_auth && options_have(manager, a, b) && options_have(manager, b, a);
+	return a->has_auth == b->has_auth && options_contain(manager, a, b) && options_contain(manager, b, a);
 }
 
-uint32_t options_unsaid(const struct store_options *options, const struct store_options *said)
+uint32_t options_omitted(const struct store_options *options, const struct store_options *requested)
 {
 	return options->values.given &
-	       ~(said->values.given | options->from_portal | options->from_target);
+	       ~(requested->values.given | options->from_portal | options->from_target);
 }
 
 void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
@@ -270,7 +270,7 @@ static int unseal(struct manager *manager, const struct store_credentials *crede
 	if (credentials->target_secret.length > 0)
 		return secret_unseal(key, &credentials->target_secret, &plan->target_secret, fault);
 	if (node_target_secret(manager)->length == 0)
-		return fault_because(fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
+		return fault_set_cause(fault, CAUSE_TARGET_SECRET_MISSING, -EACCES,
 				     "mutual CHAP is asked for, but no secret of the target is known");
 	return secret_unseal(key, node_target_secret(manager), &plan->target_secret, fault);
 }
@@ -284,7 +284,7 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 
 	if (options->credentials.auth == STORE_AUTH_NONE) {
 		if (chap->required)
-			return fault_because(fault, CAUSE_SECRET_MISSING, -EACCES,
+			return fault_set_cause(fault, CAUSE_SECRET_MISSING, -EACCES,
 					     "pathd.conf requires CHAP, but no secret is known for "
 					     "it");
 		plan->auth_methods = ISCSI_AUTH_NONE;
@@ -295,10 +295,10 @@ static int plan_auth(struct manager *manager, const struct store_options *option
 		plan->auth_methods |= ISCSI_AUTH_NONE;
 	plan->auth_exceptions = chap->exceptions;
 	plan->algorithm_count = iscsi_chap_offer(chap->algorithms,
-						 target ? target->proven_algorithm : 0,
+						 target ? target->best_chap_algorithm : 0,
 						 auth_attempt, plan->algorithms);
 	if (plan->algorithm_count == 0)
-		return fault_because(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
+		return fault_set_cause(fault, CAUSE_CHAP_ALGORITHMS, -EACCES,
 				     "the target refuses every CHAP algorithm allowed");
 	code = unseal(manager, &options->credentials, plan, fault);
 	if (code < 0)

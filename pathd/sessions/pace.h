@@ -21,23 +21,23 @@ struct pace {
 };
 
 /** Returns the delay before the next attempt, without jitter, after a failure of class @retry. */
-uint32_t pace_pause_ms(const struct pace *pace, enum iscsi_login_retry retry);
+uint32_t backoff_delay_ms(const struct pace *pace, enum iscsi_login_retry retry);
 
 /** Returns the timeout for one attempt (connect and login), at most @most_ms. */
-uint32_t pace_attempt_ms(const struct pace *pace, uint32_t most_ms);
+uint32_t backoff_login_timeout_ms(const struct pace *pace, uint32_t most_ms);
 
 /**
  * Returns the connect timeout, at most @most_ms. It is short because a live portal answers a SYN
  * immediately.
  */
-uint32_t pace_connect_ms(const struct pace *pace, uint32_t most_ms);
+uint32_t backoff_connect_timeout_ms(const struct pace *pace, uint32_t most_ms);
 
 /* our limit: consecutive flaps after which the session still reconnects immediately */
-#define PACE_YOUNG_DEATHS 3
+#define BACKOFF_FLAPS_TOLERATED 3
 
 /** Tracks flapping: a session that is repeatedly disconnected soon after its login. */
-struct pace_youth {
-	unsigned int deaths; /* consecutive flaps */
+struct backoff_flap_state {
+	unsigned int short_lived_count; /* consecutive flaps */
 	uint32_t pause_ms;   /* delay after the last flap, before jitter */
 };
 
@@ -48,5 +48,5 @@ struct pace_youth {
  *
  * Returns the delay before the next login, without jitter; 0 means immediately.
  */
-uint32_t pace_on_death(struct pace_youth *youth, uint64_t life_ms, uint32_t pause_min_ms,
+uint32_t backoff_on_disconnect(struct backoff_flap_state *flap_state, uint64_t life_ms, uint32_t pause_min_ms,
 		       uint32_t pause_max_ms);

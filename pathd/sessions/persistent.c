@@ -60,7 +60,7 @@ static struct login_record *record_of(const struct session *session)
 	return record && record->id == session->login_id ? record : NULL;
 }
 
-void login_answered(struct session *session)
+void login_mark_reachable(struct session *session)
 {
 	struct login_record *record = record_of(session);
 	const struct store_change change = { .kind = STORE_AWAIT_LOGIN, .login.id = session->login_id };
@@ -74,13 +74,13 @@ void login_answered(struct session *session)
 	manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
 }
 
-void login_record_forget(struct manager *manager, struct login_record *record)
+void login_record_delete(struct manager *manager, struct login_record *record)
 {
 	struct target *target = record->target;
 
 	login_remove_row(manager, record->id);
 	login_record_free(record);
-	target_tidy(target);
+	target_free_if_unused(target);
 }
 
 /* ---- boot-scoped records ---- */
@@ -96,7 +96,7 @@ void login_put_row(const struct session *session, uint64_t id, const struct stor
 
 	login->id = id;
 	login->former = former;
-	snprintf(login->initiator_name, sizeof(login->initiator_name), "%s", former_name(session));
+	snprintf(login->initiator_name, sizeof(login->initiator_name), "%s", previous_name_or_current(session));
 	memcpy(login->target_name, session->target->name, sizeof(login->target_name));
 	if (session->login_id == 0)
 		memcpy(login->boot, manager->node.boot, sizeof(login->boot));
@@ -167,7 +167,7 @@ void login_claim_records(struct session *session)
 	struct login_record *after;
 
 	list_for_each_safe(record, after, &session->target->login_records, of_target)
-		if (record->slot == session->identity.slot && (record->of_boot || record->former))
+		if (record->slot == session->identity.slot && (record->boot_scoped || record->former))
 			claim(session, record);
 }
 
@@ -180,7 +180,7 @@ static int add(struct manager *manager, const struct store_login *stored)
 		.target = target_get(manager, stored->target_name),
 		.address = stored->address,
 		.slot = stored->slot,
-		.of_boot = *stored->boot && !stored->former,
+		.boot_scoped = *stored->boot && !stored->former,
 		.former = stored->former,
 		.options = &stored->options,
 		.awaited = stored->awaited,
@@ -219,7 +219,7 @@ static int start(struct manager *manager, const struct store_login *stored, stru
  *   persistent; or
  * - it holds previous credentials for a login that has no record.
  */
-static bool is_over(struct manager *manager, const struct store_login *stored)
+static bool is_obsolete(struct manager *manager, const struct store_login *stored)
 {
 	const struct target *target = target_find(manager, stored->target_name);
 	const bool has_record = target && login_record_at(target, stored->slot);
@@ -228,11 +228,11 @@ static bool is_over(struct manager *manager, const struct store_login *stored)
 	       has_record != stored->former;
 }
 
-enum stored_kind { PERSISTENT, OF_BOOT, FORMER, STORED_KINDS };
+enum stored_kind { PERSISTENT, BOOT_SCOPED, PREVIOUS_CREDENTIALS, STORED_KINDS };
 
 static enum stored_kind kind_of(const struct store_login *stored)
 {
-	return stored->former ? FORMER : *stored->boot ? OF_BOOT : PERSISTENT;
+	return stored->former ? PREVIOUS_CREDENTIALS : *stored->boot ? BOOT_SCOPED : PERSISTENT;
 }
 
 static int add_kind(struct manager *manager, const struct store_image *image, enum stored_kind kind)
@@ -244,7 +244,7 @@ static int add_kind(struct manager *manager, const struct store_image *image, en
 
 		if (kind_of(stored) != kind)
 			continue;
-		if (kind != PERSISTENT && is_over(manager, stored))
+		if (kind != PERSISTENT && is_obsolete(manager, stored))
 			login_remove_row(manager, stored->id);
 		else
 			code = add(manager, stored);
@@ -274,7 +274,7 @@ static void drop_unclaimed(struct manager *manager)
 	struct login_record *after;
 
 	list_for_each_safe(record, after, &manager->login_records, node)
-		if (record->of_boot || record->former) {
+		if (record->boot_scoped || record->former) {
 			login_remove_row(manager, record->id);
 			login_record_free(record);
 		}
@@ -320,7 +320,7 @@ static bool matches(const struct removal *removal, const struct login_record *re
 {
 	return strcmp(record->target->name, removal->target_name) == 0 &&
 	       (!removal->has_address || iscsi_address_equal(&record->address, &removal->address)) &&
-	       (!removal->has_from || login_ways_same(record->from, removal->from));
+	       (!removal->has_from || login_interfaces_same(record->from, removal->from));
 }
 
 static void note_removed(const struct login_record *record, const char *portal)
@@ -354,13 +354,13 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 			if (session->login_id == record->id) {
 				session->login_id = 0;
 				login_keep_for_boot(session);
-				former_store(session);
+				previous_credentials_store(session);
 			}
 		login_record_free(record);
 	}
 	target = target_find(manager, removal->target_name);
 	if (target)
-		target_tidy(target);
+		target_free_if_unused(target);
 	command_release(removal->command);
 }
 
@@ -380,13 +380,13 @@ static int submit(struct removal *removal, size_t count, struct fault *fault)
 	return manager_store(removal->manager, changes, next, on_removed, removal, fault);
 }
 
-static int answer_removal(const struct removal *removal, const struct manager_reply *reply,
+static int reply_not_found(const struct removal *removal, const struct manager_reply *reply,
 			  struct fault *fault)
 {
 	struct manager *manager = removal->manager;
 	const struct target *target = target_find(manager, removal->target_name);
 	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8], portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	const struct login_record *record;
 
 	if (removal->has_address)
@@ -395,12 +395,12 @@ static int answer_removal(const struct removal *removal, const struct manager_re
 	/* It is not an error if a known target or portal has no stored login. */
 	if (removal->has_address ? target && target_address(target, &removal->address)
 				 : target || isids_has_target(manager->isids, removal->target_name))
-		return command_unneeded(manager, reply, name, "there is no stored login", fault);
+		return command_reply_unchanged(manager, reply, name, "there is no stored login", fault);
 	list_for_each(record, &manager->login_records, node) {
 		iscsi_address_format(&record->address, false, portal);
-		removed_offer(&others, removal->has_address ? portal : record->target->name);
+		removed_suggest(&others, removal->has_address ? portal : record->target->name);
 	}
-	return removed_answer(manager, reply, "stored login to", name, &others, CAUSE_NO_TARGET, fault);
+	return removed_reply(manager, reply, "stored login to", name, &others, CAUSE_NO_TARGET, fault);
 }
 
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
@@ -426,12 +426,12 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 	list_for_each(record, &manager->login_records, node) {
 		if (!matches(removal, record))
 			continue;
-		if (wish_may_change(record->file, "the login", fault) < 0)
+		if (reconcile_check_not_declared(record->file, "the login", fault) < 0)
 			return -EPERM;
 		count++;
 	}
 	if (count == 0)
-		return answer_removal(removal, reply, fault);
+		return reply_not_found(removal, reply, fault);
 	code = command_new(manager, reply, &removal->command, fault);
 	if (code < 0)
 		return code;

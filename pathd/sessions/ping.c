@@ -54,7 +54,7 @@ static void on_login(void *owner, const struct login_result *result)
 {
 	cleanup(freep) struct ping *ping = owner;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
-	const struct manager_ping_answer answer = {
+	const struct manager_ping_result answer = {
 		.portal = iscsi_address_format(&result->address, false, portal),
 		.time_us = now_us() - ping->begun_us,
 		.local = result->local,

@@ -14,10 +14,10 @@
 #include "sessions.h"
 #include "pathd/log.h"
 
-#define PIECE 64       /* targets per event loop iteration */
-#define ROWS_PIECE 512 /* records per database write */
+#define BATCH_TARGETS 64       /* targets per event loop iteration */
+#define BATCH_RECORDS 512 /* records per database write */
 
-struct portal_answer {
+struct portal_result {
 	struct list node; /* in manager->answers */
 	struct portal *portal;
 	struct iscsi_discovery *found;
@@ -27,54 +27,54 @@ struct portal_answer {
 	 * Instances move from the portal's list to ->applied when the result lists them, and on to
 	 * ->reported once commands have been notified. Those left in the portal's list are stale.
 	 */
-	struct list taken;
-	struct list told;
+	struct list applied;
+	struct list reported;
 };
 
 /** A discovery result that is being written to the state database. It may outlive the portal. */
-struct kept_answer {
+struct portal_result_writer {
 	struct manager *manager;
 	struct iscsi_address portal;
 	struct iscsi_discovery *found;
 	size_t cursor;
 	uint64_t found_s;
-	bool adds; /* keep the portal's existing records */
+	bool append; /* keep the portal's existing records */
 };
 
 /* ---- state database ---- */
 
-static void free_kept(struct kept_answer *kept)
+static void free_writer(struct portal_result_writer *kept)
 {
 	iscsi_discovery_free(kept->found);
 	free(kept);
 }
 
-static void keep_next(struct portal *portal, struct kept_answer *kept);
+static void store_next_batch(struct portal *portal, struct portal_result_writer *kept);
 
-static void on_kept(void *owner, int code, const struct fault *fault)
+static void on_batch_stored(void *owner, int code, const struct fault *fault)
 {
-	struct kept_answer *kept = owner;
+	struct portal_result_writer *kept = owner;
 	struct portal *portal = portal_find(kept->manager, &kept->portal);
 
 	if (code < 0)
 		log_line(LOG_LEVEL_ERROR, "the next start will not know all targets: %s",
 			 fault->text);
 	if (!portal || portal->kept != kept) /* portal removed, or a newer result exists */
-		free_kept(kept);
+		free_writer(kept);
 	else
-		keep_next(portal, kept);
+		store_next_batch(portal, kept);
 }
 
-static size_t fill(struct kept_answer *kept, struct store_change *changes)
+static size_t fill(struct portal_result_writer *kept, struct store_change *changes)
 {
 	struct iscsi_discovery_record record;
 	size_t count = 0;
 
-	if (kept->cursor == 0 && !kept->adds) {
+	if (kept->cursor == 0 && !kept->append) {
 		changes[count].kind = STORE_CLEAR_DISCOVERED;
 		changes[count++].discovered.portal = kept->portal;
 	}
-	while (count < ROWS_PIECE && iscsi_discovery_next(kept->found, &kept->cursor, &record)) {
+	while (count < BATCH_RECORDS && iscsi_discovery_next(kept->found, &kept->cursor, &record)) {
 		struct store_change *change = &changes[count++];
 
 		change->kind = STORE_PUT_DISCOVERED;
@@ -87,22 +87,22 @@ static size_t fill(struct kept_answer *kept, struct store_change *changes)
 	return count;
 }
 
-static void keep_next(struct portal *portal, struct kept_answer *kept)
+static void store_next_batch(struct portal *portal, struct portal_result_writer *kept)
 {
-	cleanup(freep) struct store_change *changes = calloc(ROWS_PIECE, sizeof(*changes));
+	cleanup(freep) struct store_change *changes = calloc(BATCH_RECORDS, sizeof(*changes));
 	const size_t count = changes ? fill(kept, changes) : 0;
 
 	if (count > 0 &&
-	    manager_store(kept->manager, changes, count, on_kept, kept, NULL) == 0)
+	    manager_store(kept->manager, changes, count, on_batch_stored, kept, NULL) == 0)
 		return;
 	portal->kept = NULL;
-	free_kept(kept);
+	free_writer(kept);
 }
 
 /* Starts storing the result, unless the portal is transient. Consumes @found. */
-static void keep(struct portal *portal, struct iscsi_discovery *found)
+static void store_result(struct portal *portal, struct iscsi_discovery *found)
 {
-	struct kept_answer *kept = portal->transient ? NULL : calloc(1, sizeof(*kept));
+	struct portal_result_writer *kept = portal->transient ? NULL : calloc(1, sizeof(*kept));
 
 	if (!kept) {
 		iscsi_discovery_free(found);
@@ -111,10 +111,10 @@ static void keep(struct portal *portal, struct iscsi_discovery *found)
 	kept->manager = portal->manager;
 	kept->portal = portal->address;
 	kept->found = found;
-	kept->adds = portal->spared_below > 0;
+	kept->append = portal->keep_targets_below > 0;
 	kept->found_s = (uint64_t)time(NULL);
 	portal->kept = kept; /* an older writer stops after its current batch */
-	keep_next(portal, kept);
+	store_next_batch(portal, kept);
 }
 
 /* ---- the targets ---- */
@@ -123,7 +123,7 @@ static void keep(struct portal *portal, struct iscsi_discovery *found)
  * Warns about two target names that differ only in case. iSCSI treats them as equal, so only one
  * target can be used.
  */
-static void tell_twin(const struct portal *portal, const struct target *target, const char *spelling)
+static void warn_duplicate_name(const struct portal *portal, const struct target *target, const char *spelling)
 {
 	events_emit(portal->manager->events,
 		    &(struct event_subject){ MANAGER_EVENT_WARNING, portal->isns ? "isns" : "portal",
@@ -132,7 +132,7 @@ static void tell_twin(const struct portal *portal, const struct target *target, 
 		    target_spelling(target));
 }
 
-static void take_record(struct portal_answer *answer, const struct iscsi_discovery_record *record)
+static void apply_record(struct portal_result *answer, const struct iscsi_discovery_record *record)
 {
 	struct portal *portal = answer->portal;
 	struct target *target = target_get(portal->manager, record->target_name);
@@ -142,17 +142,17 @@ static void take_record(struct portal_answer *answer, const struct iscsi_discove
 		return; /* out of memory: the next refresh finds it */
 	if (instance->answer == portal->answers && strcmp(record->spelling, answer->spelling) != 0 &&
 	    strcmp(record->spelling, target_spelling(target)) != 0) {
-		tell_twin(portal, target, record->spelling);
+		warn_duplicate_name(portal, target, record->spelling);
 		return;
 	}
 	strcpy(answer->spelling, record->spelling);
-	if (target_instance_spells(instance, record->spelling))
-		target_spell(target, record->spelling);
+	if (target_prefers_spelling(instance, record->spelling))
+		target_set_spelling(target, record->spelling);
 	if (instance->answer != portal->answers) {
 		instance->answer = portal->answers;
 		instance->address_count = 0;
 		list_remove(&instance->of_portal);
-		list_append(&answer->taken, &instance->of_portal);
+		list_append(&answer->applied, &instance->of_portal);
 	}
 	target_instance_add_address(instance, &record->address);
 }
@@ -160,39 +160,39 @@ static void take_record(struct portal_answer *answer, const struct iscsi_discove
 /* Each of the three batch functions below returns false when it has nothing left to do. */
 
 /* A batch never splits the records of one target, because a login may run before the next batch. */
-static bool take_records(struct portal_answer *answer)
+static bool apply_records(struct portal_result *answer)
 {
 	struct iscsi_discovery_record record;
 	char target_name[ISCSI_NAME_SIZE] = "";
 	size_t targets = 0;
 
 	while (iscsi_discovery_next(answer->found, &answer->cursor, &record)) {
-		if (strcmp(record.target_name, target_name) != 0 && targets++ == PIECE) {
+		if (strcmp(record.target_name, target_name) != 0 && targets++ == BATCH_TARGETS) {
 			answer->cursor--;
 			return true;
 		}
 		strcpy(target_name, record.target_name);
-		take_record(answer, &record);
+		apply_record(answer, &record);
 	}
 	return false;
 }
 
-static bool drop_stale(struct portal_answer *answer)
+static bool drop_stale(struct portal_result *answer)
 {
 	struct list *stale = &answer->portal->instances;
 
-	for (size_t i = 0; i < PIECE && !list_empty(stale); i++) {
+	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(stale); i++) {
 		struct target_instance *instance =
 			list_first(stale, struct target_instance, of_portal);
 		struct target *target = instance->target;
 
-		if (instance->answer < answer->portal->spared_below) {
+		if (instance->answer < answer->portal->keep_targets_below) {
 			list_remove(&instance->of_portal);
-			list_append(&answer->told, &instance->of_portal);
+			list_append(&answer->reported, &instance->of_portal);
 			continue;
 		}
 		target_instance_free(instance);
-		target_tidy(target);
+		target_free_if_unused(target);
 	}
 	return !list_empty(stale);
 }
@@ -204,54 +204,54 @@ static const char *count_portals(const struct target_instance *instance, char te
 	return text;
 }
 
-static bool tell_targets(struct portal_answer *answer)
+static bool report_targets(struct portal_result *answer)
 {
-	for (size_t i = 0; i < PIECE && !list_empty(&answer->taken); i++) {
+	for (size_t i = 0; i < BATCH_TARGETS && !list_empty(&answer->applied); i++) {
 		struct target_instance *instance =
-			list_first(&answer->taken, struct target_instance, of_portal);
+			list_first(&answer->applied, struct target_instance, of_portal);
 		char text[32];
 
 		list_remove(&instance->of_portal);
-		list_append(&answer->told, &instance->of_portal);
+		list_append(&answer->reported, &instance->of_portal);
 		commands_part(&answer->portal->commands, instance->target->name,
 			      count_portals(instance, text), NULL);
 	}
-	return !list_empty(&answer->taken);
+	return !list_empty(&answer->applied);
 }
 
-void portal_answer_tell_again(const struct portal *portal, struct command *command)
+void portal_result_replay(const struct portal *portal, struct command *command)
 {
 	const struct target_instance *instance;
 	char text[32];
 
 	if (portal->answer)
-		list_for_each(instance, &portal->answer->told, of_portal)
+		list_for_each(instance, &portal->answer->reported, of_portal)
 			command_part(command, instance->target->name, count_portals(instance, text),
 				     NULL);
 }
 
-bool portal_answers_take(struct manager *manager)
+bool portal_results_apply_batch(struct manager *manager)
 {
-	struct portal_answer *answer;
+	struct portal_result *answer;
 	struct iscsi_discovery *found;
 	struct portal *portal;
 
 	if (list_empty(&manager->answers))
 		return false;
-	answer = list_first(&manager->answers, struct portal_answer, node);
-	if (take_records(answer) || drop_stale(answer) || tell_targets(answer))
+	answer = list_first(&manager->answers, struct portal_result, node);
+	if (apply_records(answer) || drop_stale(answer) || report_targets(answer))
 		return true;
 	portal = answer->portal;
 	found = take(answer->found);
-	portal_answer_end(portal);
-	portal_on_taken(portal, iscsi_discovery_summary(found));
-	keep(portal, found);
+	portal_result_stop(portal);
+	portal_on_result_applied(portal, iscsi_discovery_summary(found));
+	store_result(portal, found);
 	return true;
 }
 
-int portal_answer_begin(struct portal *portal, struct iscsi_discovery *found)
+int portal_result_begin(struct portal *portal, struct iscsi_discovery *found)
 {
-	struct portal_answer *answer = calloc(1, sizeof(*answer));
+	struct portal_result *answer = calloc(1, sizeof(*answer));
 
 	if (!answer) {
 		iscsi_discovery_free(found);
@@ -259,8 +259,8 @@ int portal_answer_begin(struct portal *portal, struct iscsi_discovery *found)
 	}
 	answer->portal = portal;
 	answer->found = found;
-	list_init(&answer->taken);
-	list_init(&answer->told);
+	list_init(&answer->applied);
+	list_init(&answer->reported);
 	list_append(&portal->manager->answers, &answer->node);
 	portal->answer = answer;
 	portal->answers++;
@@ -268,14 +268,14 @@ int portal_answer_begin(struct portal *portal, struct iscsi_discovery *found)
 	return 0;
 }
 
-void portal_answer_end(struct portal *portal)
+void portal_result_stop(struct portal *portal)
 {
-	struct portal_answer *answer = take(portal->answer);
+	struct portal_result *answer = take(portal->answer);
 
 	if (!answer)
 		return;
-	list_splice(&portal->instances, &answer->taken);
-	list_splice(&portal->instances, &answer->told);
+	list_splice(&portal->instances, &answer->applied);
+	list_splice(&portal->instances, &answer->reported);
 	list_remove(&answer->node);
 	iscsi_discovery_free(answer->found);
 	free(answer);

@@ -16,8 +16,8 @@
 #include "manager/timer.h"
 
 /* first retry delay, then doubled; an array may start after its hosts */
-#define ASK_AGAIN_FIRST_MS 1000U
-#define ASK_AGAIN_MAX_MS 300000U /* our limit for the retry delay */
+#define RETRY_FIRST_MS 1000U
+#define RETRY_MAX_MS 300000U /* our limit for the retry delay */
 #define DISCOVERY_SLOTS 16384 /* the highest ISID slots; sessions start at the lowest */
 
 static void emit(struct portal *portal, enum manager_portal_state from, const char *text)
@@ -82,7 +82,7 @@ static void drop_instances(struct portal *portal)
 		struct target *target = instance->target;
 
 		target_instance_free(instance);
-		target_tidy(target);
+		target_free_if_unused(target);
 	}
 }
 
@@ -92,7 +92,7 @@ void portal_free(struct portal *portal)
 	isns_server_free(portal->isns);
 	sd_event_source_disable_unref(portal->ask_again);
 	commands_release(&portal->commands);
-	portal_answer_end(portal);
+	portal_result_stop(portal);
 	drop_instances(portal);
 	list_remove(&portal->node);
 	free(portal);
@@ -100,9 +100,9 @@ void portal_free(struct portal *portal)
 
 /* ---- discovery ---- */
 
-static bool is_asked(const struct portal *portal)
+static bool is_discovering(const struct portal *portal)
 {
-	return portal->run || portal->answer || (portal->isns && isns_server_is_asked(portal->isns));
+	return portal->run || portal->answer || (portal->isns && isns_server_query_running(portal->isns));
 }
 
 static void end_discovery(struct portal *portal)
@@ -111,7 +111,7 @@ static void end_discovery(struct portal *portal)
 	commands_release(&portal->commands);
 }
 
-void portal_on_taken(struct portal *portal, const struct iscsi_discovery_summary *summary)
+void portal_on_result_applied(struct portal *portal, const struct iscsi_discovery_summary *summary)
 {
 	char text[256];
 
@@ -121,7 +121,7 @@ void portal_on_taken(struct portal *portal, const struct iscsi_discovery_summary
 	if (portal->ask_again)
 		timer_stop(portal->ask_again);
 	if (portal->isns)
-		isns_server_plan_visit(portal);
+		isns_server_schedule_query(portal);
 	if (summary->dropped > 0)
 		snprintf(text, sizeof(text), "%zu targets; %zu left out: %s", summary->targets,
 			 summary->dropped, summary->first_dropped);
@@ -129,24 +129,24 @@ void portal_on_taken(struct portal *portal, const struct iscsi_discovery_summary
 		snprintf(text, sizeof(text), "%zu targets", summary->targets);
 	emit(portal, MANAGER_PORTAL_DISCOVERING, text);
 	if (list_empty(&portal->commands)) /* otherwise the command's issuer starts the logins */
-		wishes_log_in(portal->manager, NULL);
+		reconcile_add_logins(portal->manager, NULL);
 	end_discovery(portal);
 }
 
-static int on_ask_again(sd_event_source *source, uint64_t usec, void *owner)
+static int on_discovery_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct portal *portal = owner;
 
-	if (!is_asked(portal))
+	if (!is_discovering(portal))
 		portal_discover(portal, NULL);
 	return 0;
 }
 
-void portal_ask_within(struct portal *portal, uint32_t delay_ms)
+void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms)
 {
 	struct manager *manager = portal->manager;
 
-	if (!portal->ask_again && timer_new(manager->setup.event, on_ask_again, portal,
+	if (!portal->ask_again && timer_new(manager->setup.event, on_discovery_timer, portal,
 					    &portal->ask_again, NULL) < 0)
 		return;
 	timer_set_earlier(portal->ask_again, manager_now_ms(manager) + delay_ms);
@@ -156,13 +156,13 @@ void portal_ask_within(struct portal *portal, uint32_t delay_ms)
  * Retries after any error, because an array that rejects logins while it starts may accept them
  * later.
  */
-static void ask_again_later(struct portal *portal)
+static void schedule_retry(struct portal *portal)
 {
-	portal->pause_ms = portal->pause_ms == 0 ? ASK_AGAIN_FIRST_MS :
-						   MIN_OF(2 * portal->pause_ms, ASK_AGAIN_MAX_MS);
+	portal->pause_ms = portal->pause_ms == 0 ? RETRY_FIRST_MS :
+						   MIN_OF(2 * portal->pause_ms, RETRY_MAX_MS);
 	if (portal->ask_again)
 		timer_stop(portal->ask_again);
-	portal_ask_within(portal, portal->pause_ms);
+	portal_schedule_discovery(portal, portal->pause_ms);
 }
 
 void portal_fail(struct portal *portal, const struct fault *fault)
@@ -176,7 +176,7 @@ void portal_fail(struct portal *portal, const struct fault *fault)
 		emit(portal, MANAGER_PORTAL_DISCOVERING, fault->text);
 	commands_fail(&portal->commands, fault);
 	end_discovery(portal);
-	ask_again_later(portal);
+	schedule_retry(portal);
 }
 
 bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
@@ -186,7 +186,7 @@ bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
 	return iscsi_chap_offer(manager->setup.config->chap.algorithms, 0, attempt + 1, offer) > 0;
 }
 
-static void ask(struct portal *portal);
+static void start_send_targets(struct portal *portal);
 
 static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login_retry retry,
 		    const struct fault *fault)
@@ -197,7 +197,7 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 	if (retry == ISCSI_LOGIN_RETRY_AUTH &&
 	    portal_algorithms_left(portal->manager, portal->auth_attempt)) {
 		portal->auth_attempt++;
-		ask(portal);
+		start_send_targets(portal);
 		return;
 	}
 	if (fault) {
@@ -208,7 +208,7 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 		portal_fail(portal, &told);
 		return;
 	}
-	if (portal_answer_begin(portal, found) < 0)
+	if (portal_result_begin(portal, found) < 0)
 		portal_fail(portal, &(struct fault){ .code = -ENOMEM, .text = "no memory for its targets" });
 }
 
@@ -222,11 +222,11 @@ struct iscsi_isid portal_isid(const struct manager *manager, uint32_t number)
 			       (uint16_t)(UINT16_MAX - number % DISCOVERY_SLOTS));
 }
 
-int portal_plan(struct manager *manager, const struct portal_question *question,
+int portal_plan(struct manager *manager, const struct discovery_params *params,
 		struct login_plan *plan, struct fault *fault)
 {
 	const struct config_chap *chap = &manager->setup.config->chap;
-	int code = options_plan(manager, question->options, NULL, question->auth_attempt, plan,
+	int code = options_plan(manager, params->options, NULL, params->auth_attempt, plan,
 				fault);
 
 	if (code < 0)
@@ -235,7 +235,7 @@ int portal_plan(struct manager *manager, const struct portal_question *question,
 	    manager->node.discovery_secret.length > 0) {
 		plan->auth_methods = ISCSI_AUTH_CHAP;
 		plan->auth_exceptions = chap->exceptions;
-		plan->algorithm_count = iscsi_chap_offer(chap->algorithms, 0, question->auth_attempt,
+		plan->algorithm_count = iscsi_chap_offer(chap->algorithms, 0, params->auth_attempt,
 							 plan->algorithms);
 		memcpy(plan->user, chap->discovery_user, sizeof(plan->user));
 		code = secret_unseal(manager->setup.secret_key, &manager->node.discovery_secret,
@@ -248,25 +248,25 @@ int portal_plan(struct manager *manager, const struct portal_question *question,
 	 * is not used here. A portal with its own target secret must authenticate during discovery
 	 * too.
 	 */
-	if (question->options->credentials.target_secret.length == 0)
+	if (params->options->credentials.target_secret.length == 0)
 		secret_wipe(&plan->target_secret);
 	if (!chap->required && plan->target_secret.length == 0)
 		plan->auth_methods |= ISCSI_AUTH_NONE;
-	plan->address = *question->address;
+	plan->address = *params->address;
 	plan->offer.header_digest = ISCSI_DIGEST_OFFER_NONE;
 	plan->offer.data_digest = ISCSI_DIGEST_OFFER_NONE;
-	plan->isid = portal_isid(manager, question->number);
+	plan->isid = portal_isid(manager, params->number);
 	return 0;
 }
 
-static void ask(struct portal *portal)
+static void start_send_targets(struct portal *portal)
 {
 	struct manager *manager = portal->manager;
-	const struct portal_question question = { &portal->address, &portal->options,
+	const struct discovery_params params = { &portal->address, &portal->options,
 						  portal->number, portal->auth_attempt };
 	struct login_plan plan;
 	struct fault fault = { 0 };
-	int code = portal_plan(manager, &question, &plan, &fault);
+	int code = portal_plan(manager, &params, &plan, &fault);
 
 	if (code == 0)
 		code = discovery_run_start(manager->setup.event, manager->setup.pool, &plan,
@@ -278,23 +278,23 @@ static void ask(struct portal *portal)
 
 void portal_discover(struct portal *portal, struct command *command)
 {
-	assert(!is_asked(portal));
+	assert(!is_discovering(portal));
 	command_join(&portal->commands, command);
 	/* A background retry or refresh keeps the previous state visible in the status. */
 	if (command || portal->state == MANAGER_PORTAL_NEW)
 		portal->state = MANAGER_PORTAL_DISCOVERING;
 	portal->auth_attempt = 0;
 	if (portal->isns)
-		isns_server_ask(portal);
+		isns_server_query(portal);
 	else
-		ask(portal);
+		start_send_targets(portal);
 }
 
 /* Lets @command share a discovery that another command started, and receive its complete result. */
 static void join(struct portal *portal, struct command *command)
 {
 	command_join(&portal->commands, command);
-	portal_answer_tell_again(portal, command);
+	portal_result_replay(portal, command);
 }
 
 /* ---- startup ---- */
@@ -322,7 +322,7 @@ struct portal_change {
 };
 
 /* A background discovery can be cancelled, because no command waits for its result. */
-void portal_ask_anew(struct portal *portal, struct command *command)
+void portal_rediscover(struct portal *portal, struct command *command)
 {
 	if (!list_empty(&portal->commands)) {
 		join(portal, command);
@@ -331,7 +331,7 @@ void portal_ask_anew(struct portal *portal, struct command *command)
 	discovery_run_cancel(take(portal->run));
 	if (portal->isns)
 		isns_server_cancel(portal->isns);
-	portal_answer_end(portal);
+	portal_result_stop(portal);
 	portal_discover(portal, command);
 }
 
@@ -357,7 +357,7 @@ static void on_added(void *owner, int code, const struct fault *fault)
 		command_fail(change->command, &(struct fault){ .code = -ENOMEM, .text = "no memory" });
 	} else {
 		portal->transient = change->transient;
-		portal_ask_anew(portal, change->command);
+		portal_rediscover(portal, change->command);
 	}
 	command_release(change->command);
 	free(change);
@@ -367,14 +367,14 @@ static void on_added(void *owner, int code, const struct fault *fault)
  * Prepares the update of an existing portal. A configuration file specifies all options, a command
  * only those that change. Returns true if the portal must be stored again.
  */
-static bool add_again(struct portal *portal, const struct manager_login_options *given,
+static bool prepare_update(struct portal *portal, const struct manager_login_options *given,
 		      struct portal_change *change)
 {
 	const bool by_file = change->stored.file[0];
 	bool changes;
 
 	if (!by_file)
-		options_keep_unsaid(&change->stored.options, given, &portal->options);
+		options_keep_omitted(&change->stored.options, given, &portal->options);
 	changes = by_file || !options_same(portal->manager, &change->stored.options, &portal->options);
 	command_part(change->command, portal->name, changes ? "has new options" : "there already", NULL);
 	if (!by_file)
@@ -412,13 +412,13 @@ int manager_portal_add(struct manager *manager, const char *portal,
 		change->stored.address = found->address;
 	if (found && found->file[0] && options && !options->file &&
 	    (options->has_auth || options->values.given != 0))
-		return wish_may_change(found->file, "the portal", fault);
+		return reconcile_check_not_declared(found->file, "the portal", fault);
 	code = options_from_login(manager, options, &change->stored.options, fault);
 	if (code == 0)
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
 		return code;
-	if ((found && !add_again(found, options, change)) || change->transient) {
+	if ((found && !prepare_update(found, options, change)) || change->transient) {
 		on_added(take(change), 0, NULL);
 		return 0;
 	}
@@ -441,7 +441,7 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	} else if (portal) {
 		removed_note(change->manager, portal->isns ? "iSNS server" : "portal", portal->name);
 		if (portal->isns)
-			isns_server_leave(portal);
+			isns_server_deregister(portal);
 		portal_free(portal);
 	}
 	command_release(change->command);
@@ -458,7 +458,7 @@ static struct portal *find_by_text(struct manager *manager, const char *text, st
 	portal = portal_find(manager, &address);
 	if (portal && !portal->isns)
 		return portal;
-	fault_because(fault, CAUSE_NO_PORTAL, -ENOENT, "there is no portal %s", text);
+	fault_set_cause(fault, CAUSE_NO_PORTAL, -ENOENT, "there is no portal %s", text);
 	return NULL;
 }
 
@@ -486,11 +486,11 @@ int portal_remove(const struct portal *portal, const struct manager_reply *reply
 }
 
 /* Replies to the removal of a portal that does not exist. */
-static int answer_removal(struct manager *manager, const char *text, const struct manager_reply *reply,
+static int reply_not_found(struct manager *manager, const char *text, const struct manager_reply *reply,
 			  struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	struct iscsi_address address;
 	const struct portal *portal;
 
@@ -498,8 +498,8 @@ static int answer_removal(struct manager *manager, const char *text, const struc
 		return -EINVAL;
 	list_for_each(portal, &manager->portals, node)
 		if (!portal->isns)
-			removed_offer(&others, portal->name);
-	return removed_answer(manager, reply, "portal", iscsi_address_format(&address, false, name), &others,
+			removed_suggest(&others, portal->name);
+	return removed_reply(manager, reply, "portal", iscsi_address_format(&address, false, name), &others,
 			      CAUSE_NO_PORTAL, fault);
 }
 
@@ -510,12 +510,12 @@ int manager_portal_remove(struct manager *manager, const char *portal,
 	const struct portal *found = find_by_text(manager, portal, &own);
 
 	if (!found && own.code == -ENOENT)
-		return answer_removal(manager, portal, reply, fault);
+		return reply_not_found(manager, portal, reply, fault);
 	if (!found && fault)
 		*fault = own;
 	if (!found)
 		return own.code;
-	if (wish_may_change(found->file, "the portal", fault) < 0)
+	if (reconcile_check_not_declared(found->file, "the portal", fault) < 0)
 		return -EPERM;
 	return portal_remove(found, reply, fault);
 }
@@ -539,7 +539,7 @@ int manager_portal_refresh(struct manager *manager, const char *portal,
 		return code;
 	list_for_each(each, &manager->portals, node) {
 		if (only ? each == only : !each->isns)
-			portal_ask_anew(each, command);
+			portal_rediscover(each, command);
 	}
 	command_release(command);
 	return 0;

@@ -27,42 +27,42 @@
  * If the open-nexus record has no portal group, the group of the session's portal is the best
  * guess.
  */
-static bool is_lost_group(const struct proof *proof, uint32_t portal_group)
+static bool is_failed_group(const struct write_drain *drain, uint32_t portal_group)
 {
-	const uint32_t lost = proof->portal_group != STORE_GROUP_UNKNOWN ? proof->portal_group :
-									   session_portal_group(proof->session);
+	const uint32_t failed = drain->portal_group != STORE_GROUP_UNKNOWN ? drain->portal_group :
+									   session_portal_group(drain->session);
 
-	return portal_group == lost && lost != STORE_GROUP_UNKNOWN;
+	return portal_group == failed && failed != STORE_GROUP_UNKNOWN;
 }
 
-static bool same_group(const struct proof *proof, const struct session *other)
+static bool same_group(const struct write_drain *drain, const struct session *other)
 {
-	return other->target == proof->session->target && is_lost_group(proof, session_portal_group(other));
+	return other->target == drain->session->target && is_failed_group(drain, session_portal_group(other));
 }
 
-static struct proof_way way_of(const struct session *session)
+static struct write_drain_route route_of(const struct session *session)
 {
-	struct proof_way way = { .address = session->identity.address };
+	struct write_drain_route route = { .address = session->identity.address };
 
-	strcpy(way.from, session->identity.from);
-	return way;
+	strcpy(route.from, session->identity.from);
+	return route;
 }
 
-static bool same_way(const struct proof_way *a, const struct proof_way *b)
+static bool same_route(const struct write_drain_route *a, const struct write_drain_route *b)
 {
 	return iscsi_address_equal(&a->address, &b->address) && strcmp(a->from, b->from) == 0;
 }
 
-static bool listed(const struct proof_elsewhere *elsewhere, const struct proof_way *way)
+static bool listed(const struct write_drain_other_portal *elsewhere, const struct write_drain_route *route)
 {
 	for (size_t i = 0; i < elsewhere->count; i++)
-		if (same_way(&elsewhere->ways[i], way))
+		if (same_route(&elsewhere->ways[i], route))
 			return true;
 	return false;
 }
 
 /* The state alone is not enough: a session is also up if REPORT LUNS failed. */
-static bool knows_units(const struct session *session)
+static bool has_lun_list(const struct session *session)
 {
 	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.listed;
 }
@@ -71,116 +71,116 @@ static bool knows_units(const struct session *session)
  * Copies the LUN list of @other. Within a portal group, a target presents the same LUNs to an
  * initiator.
  */
-static void learn_units(struct proof *proof, const struct session *other)
+static void copy_lun_list(struct write_drain *drain, const struct session *other)
 {
 	const struct path *path;
 
 	list_for_each(path, &other->nexus.paths, node)
-		if (proof_add_unit(proof, path->lun, path->dsm.unit.geometry.block_bytes, 0) < 0)
+		if (write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes, 0) < 0)
 			return;
-	proof->complete = true;
+	drain->complete = true;
 }
 
 /*
  * Collects the routes of other logged-in sessions in the same portal group, except the failed
  * route.
  */
-static void list_ways(struct proof *proof)
+static void collect_routes(struct write_drain *drain)
 {
-	const struct session *lost = proof->session;
-	const bool learns = !proof->complete;
-	const struct proof_way lost_way = way_of(lost);
-	struct proof_elsewhere *elsewhere = &proof->elsewhere;
+	const struct session *failed = drain->session;
+	const bool needs_lun_list = !drain->complete;
+	const struct write_drain_route failed_route = route_of(failed);
+	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
 	const struct session *other;
 
 	elsewhere->count = 0;
 	elsewhere->next = 0;
-	list_for_each(other, &proof->manager->sessions, node) {
-		const struct proof_way way = way_of(other);
+	list_for_each(other, &drain->manager->sessions, node) {
+		const struct write_drain_route route = route_of(other);
 
-		if (elsewhere->count == PROOF_WAYS_MAX)
+		if (elsewhere->count == WRITE_DRAIN_ROUTES_MAX)
 			return;
-		if (other->nexus.number == 0 || !same_group(proof, other) ||
-		    same_way(&lost_way, &way) || listed(elsewhere, &way))
+		if (other->nexus.number == 0 || !same_group(drain, other) ||
+		    same_route(&failed_route, &route) || listed(elsewhere, &route))
 			continue;
-		if (learns && !knows_units(other))
+		if (needs_lun_list && !has_lun_list(other))
 			continue;
-		if (!proof->complete)
-			learn_units(proof, other);
-		elsewhere->ways[elsewhere->count++] = way;
+		if (!drain->complete)
+			copy_lun_list(drain, other);
+		elsewhere->ways[elsewhere->count++] = route;
 	}
 }
 
-void proof_elsewhere_stop(struct proof *proof)
+void write_drain_login_stop(struct write_drain *drain)
 {
-	login_driver_cancel(take(proof->elsewhere.driver));
-	barrier_cancel(take(proof->elsewhere.barrier));
+	login_driver_cancel(take(drain->elsewhere.driver));
+	barrier_cancel(take(drain->elsewhere.barrier));
 }
 
-bool proof_elsewhere_runs(const struct proof *proof)
+bool write_drain_login_running(const struct write_drain *drain)
 {
-	return proof->elsewhere.driver || proof->elsewhere.barrier;
+	return drain->elsewhere.driver || drain->elsewhere.barrier;
 }
 
-bool proof_elsewhere_answers(const struct proof *proof)
+bool write_drain_login_connected(const struct write_drain *drain)
 {
-	return proof->elsewhere.barrier || login_driver_is_heard(proof->elsewhere.driver);
+	return drain->elsewhere.barrier || login_driver_is_connected(drain->elsewhere.driver);
 }
 
 /* ---- the barrier ---- */
 
-static void try_next(struct proof *proof);
+static void try_next(struct write_drain *drain);
 
-static const char *portal_name(const struct proof *proof)
+static const char *portal_name(const struct write_drain *drain)
 {
-	return proof->elsewhere.ways[proof->elsewhere.next - 1].address.host;
+	return drain->elsewhere.ways[drain->elsewhere.next - 1].address.host;
 }
 
-static void on_out(void *owner, uint64_t lun, bool out)
+static void on_outstanding(void *owner, uint64_t lun, bool out)
 {
-	proof_unit_barrier(owner, proof_unit_at(owner, lun), out);
+	write_drain_set_barrier(owner, write_drain_find_lun(owner, lun), out);
 }
 
-static void on_unit(void *owner, uint64_t lun, const struct fault *fault)
+static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
 {
-	struct proof *proof = owner;
-	struct proof_unit *unit = proof_unit_at(proof, lun);
+	struct write_drain *drain = owner;
+	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
 
 	if (fault)
-		proof_unit_barrier(proof, unit, false);
+		write_drain_set_barrier(drain, entry, false);
 	else
-		proof_unit_over(proof, unit, true);
+		write_drain_finish_lun(drain, entry, true);
 	if (fault)
 		log_line(LOG_LEVEL_INFO, "session %u: %s cannot tell whether lost writes are over: %s",
-			 proof->session_id, portal_name(proof), fault->text);
+			 drain->session_id, portal_name(drain), fault->text);
 }
 
 static void on_barrier(void *owner, const struct fault *fault)
 {
-	struct proof *proof = owner;
-	struct session *session = proof->session;
+	struct write_drain *drain = owner;
+	struct session *session = drain->session;
 	char name[16];
 
-	proof->elsewhere.barrier = NULL;
-	for (size_t i = 0; i < proof->count; i++)
-		proof_unit_barrier(proof, &proof->units[i], false);
-	if (fault || !proof->elsewhere.same_nexus) {
-		try_next(proof);
+	drain->elsewhere.barrier = NULL;
+	for (size_t i = 0; i < drain->count; i++)
+		write_drain_set_barrier(drain, &drain->units[i], false);
+	if (fault || !drain->elsewhere.same_nexus) {
+		try_next(drain);
 		return;
 	}
-	snprintf(name, sizeof(name), "%u", proof->session_id);
-	events_tell(proof->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
+	snprintf(name, sizeof(name), "%u", drain->session_id);
+	events_report(drain->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
 		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
-		    "%s gave up nexus %u, told through %s", session->target->name, proof->nexus,
-		    portal_name(proof));
-	session->retry.proof_tried = true;
-	proof_check(proof);
-	session_on_proof(session);
+		    "%s gave up nexus %u, told through %s", session->target->name, drain->nexus,
+		    portal_name(drain));
+	session->retry.other_portal_done = true;
+	write_drain_check_done(drain);
+	session_on_drain_attempt(session);
 }
 
 static const struct barrier_events barrier_events = {
-	.out = on_out,
-	.unit = on_unit,
+	.out = on_outstanding,
+	.unit = on_lun_done,
 	.ended = on_barrier,
 };
 
@@ -188,10 +188,10 @@ static const struct barrier_events barrier_events = {
  * Consumes @fd. If the login created a different I_T nexus, it did not reinstate the failed
  * session, so it is only logged out.
  */
-static int raise_barrier(struct proof *proof, int fd, const struct iscsi_negotiated *negotiated)
+static int start_barriers(struct write_drain *drain, int fd, const struct iscsi_negotiated *negotiated)
 {
-	const struct plane_session_timers timers = session_timers(proof->session);
-	cleanup(freep) struct barrier_unit *units = calloc(proof->count + 1, sizeof(*units));
+	const struct plane_session_timers timers = session_timers(drain->session);
+	cleanup(freep) struct barrier_lun *units = calloc(drain->count + 1, sizeof(*units));
 	struct fault fault;
 	size_t count = 0;
 
@@ -199,80 +199,80 @@ static int raise_barrier(struct proof *proof, int fd, const struct iscsi_negotia
 		close(fd);
 		return -ENOMEM;
 	}
-	for (size_t i = 0; i < proof->count; i++) {
-		const struct proof_unit *unit = &proof->units[i];
+	for (size_t i = 0; i < drain->count; i++) {
+		const struct write_drain_lun *entry = &drain->units[i];
 
-		if (proof->elsewhere.same_nexus && !unit->over)
-			units[count++] = (struct barrier_unit){ unit->lun, unit->block_bytes };
+		if (drain->elsewhere.same_nexus && !entry->over)
+			units[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
 	}
-	return barrier_start(proof->manager->setup.event, fd, negotiated, units, count,
-			     timers.path_timeout_ms, &barrier_events, proof,
-			     &proof->elsewhere.barrier, &fault);
+	return barrier_start(drain->manager->setup.event, fd, negotiated, units, count,
+			     timers.path_timeout_ms, &barrier_events, drain,
+			     &drain->elsewhere.barrier, &fault);
 }
 
 /* ---- the logins ---- */
 
-static void ask(struct proof *proof, int fd, const struct iscsi_negotiated *negotiated)
+static void drain_on_connection(struct write_drain *drain, int fd, const struct iscsi_negotiated *negotiated)
 {
-	proof->elsewhere.parts = 0;
+	drain->elsewhere.parts = 0;
 	/* The portal may have changed its group, or redirected the login to another group. */
-	proof->elsewhere.same_nexus =
-		negotiated->has_portal_group && is_lost_group(proof, negotiated->portal_group);
-	if (raise_barrier(proof, fd, negotiated) < 0)
-		try_next(proof);
+	drain->elsewhere.same_nexus =
+		negotiated->has_portal_group && is_failed_group(drain, negotiated->portal_group);
+	if (start_barriers(drain, fd, negotiated) < 0)
+		try_next(drain);
 }
 
 static void on_login(void *owner, const struct login_result *result)
 {
-	struct proof *proof = owner;
+	struct write_drain *drain = owner;
 
-	proof->elsewhere.driver = NULL;
+	drain->elsewhere.driver = NULL;
 	if (result->fault) {
-		proof->slow = result->slow;
-		if (former_try(proof->session, result->retry, result->fault))
-			proof->elsewhere.next--;
-		try_next(proof);
+		drain->slow = result->slow;
+		if (previous_credentials_try_next(drain->session, result->retry, result->fault))
+			drain->elsewhere.next--;
+		try_next(drain);
 		return;
 	}
-	ask(proof, result->fd, result->negotiated);
+	drain_on_connection(drain, result->fd, result->negotiated);
 }
 
-void proof_here(struct session *session, int fd, const struct iscsi_negotiated *negotiated)
+void write_drain_own_portal(struct session *session, int fd, const struct iscsi_negotiated *negotiated)
 {
-	struct proof_elsewhere *elsewhere = &session->proof->elsewhere;
+	struct write_drain_other_portal *elsewhere = &session->drain->elsewhere;
 
 	/*
 	 * A drain through another portal may still be running. This login is the same nexus and has
 	 * replaced it.
 	 */
-	proof_elsewhere_stop(session->proof);
-	session->proof->logged_in = true;
-	elsewhere->ways[0] = way_of(session);
+	write_drain_login_stop(session->drain);
+	session->drain->logged_in = true;
+	elsewhere->ways[0] = route_of(session);
 	elsewhere->count = elsewhere->next = 1;
-	ask(session->proof, fd, negotiated);
+	drain_on_connection(session->drain, fd, negotiated);
 }
 
 /* Starts a login on the next route. Returns false if no route is left. */
-static bool log_in_next(struct proof *proof)
+static bool log_in_next(struct write_drain *drain)
 {
-	struct manager *manager = proof->manager;
-	struct proof_elsewhere *elsewhere = &proof->elsewhere;
+	struct manager *manager = drain->manager;
+	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
 
 	while (elsewhere->next < elsewhere->count) {
-		const struct proof_way *way = &elsewhere->ways[elsewhere->next++];
+		const struct write_drain_route *route = &elsewhere->ways[elsewhere->next++];
 		struct login_plan plan;
 		struct fault fault;
-		int code = session_plan(proof->session, &plan, &fault);
+		int code = session_plan(drain->session, &plan, &fault);
 
-		plan.address = way->address;
-		strcpy(plan.from, way->from);
+		plan.address = route->address;
+		strcpy(plan.from, route->from);
 		plan.login_timeout_ms = MIN_OF(plan.login_timeout_ms, (uint32_t)ATTEMPT_MS);
 		plan.response_timeout_ms = MIN_OF(plan.response_timeout_ms, plan.login_timeout_ms);
 		plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
 		if (code == 0)
 			code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
-						  on_login, proof, &elsewhere->driver, &fault);
+						  on_login, drain, &elsewhere->driver, &fault);
 		login_plan_wipe(&plan);
 		if (code == 0)
 			return true;
@@ -280,18 +280,18 @@ static bool log_in_next(struct proof *proof)
 	return false;
 }
 
-static void try_next(struct proof *proof)
+static void try_next(struct write_drain *drain)
 {
-	if (!log_in_next(proof))
-		session_on_proof(proof->session);
+	if (!log_in_next(drain))
+		session_on_drain_attempt(drain->session);
 }
 
-bool proof_elsewhere(struct session *session)
+bool write_drain_other_portal(struct session *session)
 {
-	struct proof *proof = session->proof;
+	struct write_drain *drain = session->drain;
 
-	if (!proof || proof_has_moved(proof) || proof_elsewhere_runs(proof) || session->retry.proof_tried)
+	if (!drain || write_drain_group_changed(drain) || write_drain_login_running(drain) || session->retry.other_portal_done)
 		return false;
-	list_ways(proof);
-	return log_in_next(proof);
+	collect_routes(drain);
+	return log_in_next(drain);
 }

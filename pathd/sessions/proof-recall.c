@@ -20,14 +20,14 @@
 #include "pathd/log.h"
 
 /* A data plane whose sessions outlive the daemon also keeps their writes in order. */
-bool session_leaves_writes(const struct session *session)
+bool session_needs_crash_recovery(const struct session *session)
 {
 	return !session_kept_by_plane(session);
 }
 
 /* ---- open-nexus records ---- */
 
-void session_name_nexus(const struct session *session, struct store_isid *out)
+void session_nexus_key(const struct session *session, struct store_isid *out)
 {
 	memset(out, 0, sizeof(*out));
 	snprintf(out->initiator_name, sizeof(out->initiator_name), "%s",
@@ -36,7 +36,7 @@ void session_name_nexus(const struct session *session, struct store_isid *out)
 	out->slot = session->identity.slot;
 }
 
-static void close_row(struct manager *manager, const struct store_isid *nexus)
+static void delete_nexus_record(struct manager *manager, const struct store_isid *nexus)
 {
 	const struct store_change change = { .kind = STORE_CLOSE_NEXUS, .open_nexus.key = *nexus };
 
@@ -44,7 +44,7 @@ static void close_row(struct manager *manager, const struct store_isid *nexus)
 	 * Keep the record while a map waits for an unlisted LUN, so that the next daemon would wait
 	 * too. A leftover record only costs that daemon a delay.
 	 */
-	if (!unasked_behind(manager, nexus->target_name))
+	if (!unlisted_luns_block_target(manager, nexus->target_name))
 		manager_store(manager, &change, 1, NULL, NULL, NULL);
 }
 
@@ -56,9 +56,9 @@ static bool same_nexus(const struct store_isid *row, const char *initiator_name,
 }
 
 /* Returns true if the drain has no session and holds the open-nexus record of @session's nexus. */
-static bool is_of(const struct proof *proof, const struct session *session)
+static bool holds_record_of(const struct write_drain *drain, const struct session *session)
 {
-	return !proof->session && same_nexus(&proof->row, session->identity.initiator_name,
+	return !drain->session && same_nexus(&drain->row, session->identity.initiator_name,
 					     session->target->name, session->identity.slot);
 }
 
@@ -70,62 +70,62 @@ static uint32_t group_with_writes(const struct session *session)
 {
 	const struct manager *manager = session->nexus.manager;
 	uint32_t group = session->link.negotiated ? session_portal_group(session) : STORE_GROUP_UNKNOWN;
-	const struct proof *proof;
+	const struct write_drain *drain;
 
-	list_for_each(proof, &manager->proofs, node)
-		if (proof->session == session || is_of(proof, session))
-			group = proof_join_groups(group, proof->portal_group);
-	if (unasked_behind(manager, session->target->name))
-		group = proof_join_groups(group, session->identity.open_group);
+	list_for_each(drain, &manager->write_drains, node)
+		if (drain->session == session || holds_record_of(drain, session))
+			group = write_drain_merge_groups(group, drain->portal_group);
+	if (unlisted_luns_block_target(manager, session->target->name))
+		group = write_drain_merge_groups(group, session->identity.open_group);
 	return group;
 }
 
 void session_open_nexus(struct session *session, struct store_open_nexus *out)
 {
-	session_name_nexus(session, &out->key);
+	session_nexus_key(session, &out->key);
 	out->portal_group = session->identity.open_group = group_with_writes(session);
 }
 
 /* Writes do not wait for this update, because some targets fail over by redirecting the login. */
-void session_note_group(struct session *session)
+void session_update_nexus_record(struct session *session)
 {
 	struct store_change change = { .kind = STORE_OPEN_NEXUS };
 	const uint32_t before = session->identity.open_group;
 
-	if (!session->identity.open || !session_leaves_writes(session))
+	if (!session->identity.open || !session_needs_crash_recovery(session))
 		return;
 	session_open_nexus(session, &change.open_nexus);
 	if (change.open_nexus.portal_group != before)
 		manager_store(session->nexus.manager, &change, 1, NULL, NULL, NULL);
 }
 
-static struct session *heir_of(const struct proof *proof)
+static struct session *session_for_record(const struct write_drain *drain)
 {
 	struct session *session;
 
-	if (proof->session)
-		return proof->session;
-	list_for_each(session, &proof->manager->sessions, node)
-		if (is_of(proof, session))
+	if (drain->session)
+		return drain->session;
+	list_for_each(session, &drain->manager->sessions, node)
+		if (holds_record_of(drain, session))
 			return session;
 	return NULL;
 }
 
-void proof_close_row(const struct proof *proof)
+void write_drain_release_record(const struct write_drain *drain)
 {
-	const struct store_isid *row = &proof->row;
-	const struct manager *manager = proof->manager;
-	struct session *heir;
-	const struct proof *other;
+	const struct store_isid *row = &drain->row;
+	const struct manager *manager = drain->manager;
+	struct session *owner;
+	const struct write_drain *other;
 
-	if (manager->closing || (!proof->session && !*row->target_name))
+	if (manager->closing || (!drain->session && !*row->target_name))
 		return;
-	heir = heir_of(proof);
-	if (heir) {
-		session_note_group(heir);
+	owner = session_for_record(drain);
+	if (owner) {
+		session_update_nexus_record(owner);
 		return;
 	}
-	list_for_each(other, &manager->proofs, node)
+	list_for_each(other, &manager->write_drains, node)
 		if (!other->session && same_nexus(row, other->row.initiator_name,
 						  other->row.target_name, other->row.slot))
 			return;
@@ -133,28 +133,28 @@ void proof_close_row(const struct proof *proof)
 	 * No session or drain is left to delete the record, and every daemon start would wait for
 	 * it.
 	 */
-	close_row(proof->manager, &proof->row);
+	delete_nexus_record(drain->manager, &drain->row);
 }
 
 void session_close_nexus(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
-	const struct proof *proof;
+	const struct write_drain *drain;
 	struct store_isid nexus;
 
 	/* A pending write of the record reaches the database before the deletion below. */
 	if ((!session->identity.open && !session->identity.isid_pending) ||
-	    !session_leaves_writes(session))
+	    !session_needs_crash_recovery(session))
 		return;
 	session->identity.open = false;
-	list_for_each(proof, &manager->proofs, node)
-		if (is_of(proof, session))
+	list_for_each(drain, &manager->write_drains, node)
+		if (holds_record_of(drain, session))
 			return; /* the drain still needs the record */
-	session_name_nexus(session, &nexus);
-	close_row(manager, &nexus);
+	session_nexus_key(session, &nexus);
+	delete_nexus_record(manager, &nexus);
 }
 
-void proofs_close_nexuses(struct manager *manager)
+void crash_recovery_shutdown(struct manager *manager)
 {
 	const struct plane_ops *ops = manager->setup.plane_ops;
 	struct session *session;
@@ -171,111 +171,111 @@ void proofs_close_nexuses(struct manager *manager)
 		 */
 		if (session->nexus.number != 0)
 			ops->session_stats(manager->plane, session->nexus.id, &stats);
-		if (!session->proof && stats.lost_units == 0)
+		if (!session->drain && stats.unacked_lun_count == 0)
 			session_close_nexus(session);
 	}
 }
 
 /* ---- recovery at startup ---- */
 
-void proofs_recall(struct manager *manager, const struct store_image *image)
+void crash_recovery_start(struct manager *manager, const struct store_image *image)
 {
 	if (manager->setup.plane_ops->login_open || manager->setup.config->session.reinstate_timeout_ms == 0 ||
 	    image->open_nexus_count == 0)
 		return;
-	unasked_begin(manager);
+	unlisted_luns_init(manager);
 	for (size_t i = 0; i < image->open_nexus_count; i++)
-		if (proof_recall(manager, &image->open_nexuses[i]) < 0)
+		if (crash_recovery_add_drain(manager, &image->open_nexuses[i]) < 0)
 			log_line(LOG_LEVEL_ERROR, "no memory to ask %s about writes of before",
 				 image->open_nexuses[i].key.target_name);
 }
 
-void proof_claim(struct session *session)
+void crash_recovery_attach_session(struct session *session)
 {
-	struct proof *proof;
+	struct write_drain *drain;
 
-	list_for_each(proof, &session->nexus.manager->proofs, node) {
-		if (!proof->recalled || !is_of(proof, session))
+	list_for_each(drain, &session->nexus.manager->write_drains, node) {
+		if (!drain->recalled || !holds_record_of(drain, session))
 			continue;
-		proof->session = session;
-		proof->session_id = session->nexus.id;
-		session->proof = proof;
+		drain->session = session;
+		drain->session_id = session->nexus.id;
+		session->drain = drain;
 		session->identity.open = true;
-		session->identity.open_group = proof->portal_group;
+		session->identity.open_group = drain->portal_group;
 		return;
 	}
 }
 
 /* A path whose probe failed may have old writes too. It gets its barrier once a probe succeeds. */
-static int add_silent_paths(struct proof *proof)
+static int add_unprobed_paths(struct write_drain *drain)
 {
 	const struct path *path;
 
-	if (!proof->session->nexus.listed) /* the LUNs are unknown */
+	if (!drain->session->nexus.listed) /* the LUNs are unknown */
 		return -EAGAIN;
-	list_for_each(path, &proof->session->nexus.paths, node)
-		if (!proof_unit_at(proof, path->lun) &&
-		    proof_add_unit(proof, path->lun, 0, path->id) < 0)
+	list_for_each(path, &drain->session->nexus.paths, node)
+		if (!write_drain_find_lun(drain, path->lun) &&
+		    write_drain_add_lun(drain, path->lun, 0, path->id) < 0)
 			return -ENOMEM;
 	return 0;
 }
 
-void proof_on_settled(struct session *session)
+void crash_recovery_on_settled(struct session *session)
 {
-	struct proof *proof = session->proof;
+	struct write_drain *drain = session->drain;
 
-	if (!proof || !proof->recalled || !proof->reinstated ||
-	    (!proof->complete && add_silent_paths(proof) < 0))
+	if (!drain || !drain->recalled || !drain->reinstated ||
+	    (!drain->complete && add_unprobed_paths(drain) < 0))
 		return;
-	proof->complete = true;
-	if (proof_check(proof))
-		proof_let_maps_open(proof);
+	drain->complete = true;
+	if (write_drain_check_done(drain))
+		crash_recovery_recheck_maps(drain);
 }
 
 /* ---- the maps ---- */
 
-static bool may_have_written(const struct proof *proof, const struct map *map)
+static bool may_have_written(const struct write_drain *drain, const struct map *map)
 {
 	const struct path *path;
 
-	if (!map_record_knows(map->record, proof->row.target_name))
+	if (!map_record_has_target(map->record, drain->row.target_name))
 		return false;
-	if (!proof->complete || !map_has_target(map, proof->row.target_name))
+	if (!drain->complete || !map_has_target(map, drain->row.target_name))
 		return true;
 	list_for_each(path, &map->paths, in_map) {
-		const struct proof_unit *unit = proof_unit_behind(proof, path);
+		const struct write_drain_lun *entry = crash_recovery_lun_of_path(drain, path);
 
-		if (unit && !unit->over)
+		if (entry && !entry->over)
 			return true;
 	}
-	unasked_note(proof, map->record);
+	unlisted_luns_check_map(drain, map->record);
 	return false;
 }
 
 static bool may_open(const struct map *map)
 {
 	const struct manager *manager = map->manager;
-	const struct proof *proof;
+	const struct write_drain *drain;
 
-	if (manager->proofs_recalled > 0)
-		list_for_each(proof, &manager->proofs, node)
-			if (proof->recalled && may_have_written(proof, map))
+	if (manager->recovery_drains > 0)
+		list_for_each(drain, &manager->write_drains, node)
+			if (drain->recalled && may_have_written(drain, map))
 				return false;
-	return !unasked_holds(manager, map->record);
+	return !unlisted_luns_block_map(manager, map->record);
 }
 
-static bool has_lost_writes(const struct map *map)
+static bool has_undrained_writes(const struct map *map)
 {
-	const struct proof *proof;
+	const struct write_drain *drain;
 
-	list_for_each(proof, &map->manager->proofs, node)
-		for (size_t i = 0; i < proof->count; i++)
-			if (!proof->units[i].over && map_path(map, proof->units[i].path_id))
+	list_for_each(drain, &map->manager->write_drains, node)
+		for (size_t i = 0; i < drain->count; i++)
+			if (!drain->units[i].over && map_path(map, drain->units[i].path_id))
 				return true;
 	return !may_open(map);
 }
 
-bool proofs_reconcile_next(struct manager *manager)
+bool write_drains_reconcile_next(struct manager *manager)
 {
 	struct map *map = maps_next_touched(manager);
 	struct map_record *record;
@@ -284,39 +284,39 @@ bool proofs_reconcile_next(struct manager *manager)
 		return false;
 	record = map->record;
 	if (map->port_switch)
-		map->port_switch->writes_lost = has_lost_writes(map);
+		map->port_switch->has_unacked_writes = has_undrained_writes(map);
 	map->awaits_drain = drains_block_map(map);
 	map_reconcile(map, may_open(map));
 	if (record->map && record->map->state == MANAGER_MAP_FAILING)
 		drains_release_map(record->map);
 	if (record->map && record->map->published)
-		unasked_on_open(manager, record);
+		unlisted_luns_on_map_open(manager, record);
 	return true;
 }
 
-bool proofs_hold_maps(const struct manager *manager)
+bool crash_recovery_blocks_maps(const struct manager *manager)
 {
-	return manager->proofs_recalled > 0 || unasked_behind(manager, NULL);
+	return manager->recovery_drains > 0 || unlisted_luns_block_target(manager, NULL);
 }
 
-void proof_let_maps_open(const struct proof *proof)
+void crash_recovery_recheck_maps(const struct write_drain *drain)
 {
 	struct map *map;
 
-	list_for_each(map, &proof->manager->maps, node)
-		if (!map->published && map_record_knows(map->record, proof->row.target_name))
+	list_for_each(map, &drain->manager->maps, node)
+		if (!map->published && map_record_has_target(map->record, drain->row.target_name))
 			map_touch(map);
 }
 
-void proof_end_recalled(const struct proof *proof)
+void crash_recovery_on_drain_freed(const struct write_drain *drain)
 {
-	struct manager *manager = proof->manager;
+	struct manager *manager = drain->manager;
 	struct map_record *record;
 
-	manager->proofs_recalled--;
+	manager->recovery_drains--;
 	if (manager->closing)
 		return;
 	list_for_each(record, &manager->map_records, node)
-		unasked_note(proof, record);
-	proof_let_maps_open(proof);
+		unlisted_luns_check_map(drain, record);
+	crash_recovery_recheck_maps(drain);
 }

@@ -22,42 +22,42 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct map_record *record;
 	struct session *session;
 
-	manager->unasked_timer = sd_event_source_disable_unref(source);
+	manager->unlisted_luns_timer = sd_event_source_disable_unref(source);
 	list_for_each(record, &manager->map_records, node) {
-		if (record->recall != MAP_RECALL_UNASKED)
+		if (record->recall != MAP_RECOVERY_UNLISTED)
 			continue;
 		if (record->map)
 			map_touch(record->map);
 		else
-			record->recall = MAP_RECALL_NONE; /* its LUN may be gone permanently */
+			record->recall = MAP_RECOVERY_NONE; /* its LUN may be gone permanently */
 	}
 	list_for_each(session, &manager->sessions, node)
-		session_note_group(session);
+		session_update_nexus_record(session);
 	return 0;
 }
 
 static void restart_timer(struct manager *manager)
 {
-	if (!manager->unasked_timer &&
-	    timer_new(manager->setup.event, on_timer, manager, &manager->unasked_timer, NULL) < 0) {
+	if (!manager->unlisted_luns_timer &&
+	    timer_new(manager->setup.event, on_timer, manager, &manager->unlisted_luns_timer, NULL) < 0) {
 		log_line(LOG_LEVEL_ERROR, "no memory to wait for writes of before");
 		return;
 	}
-	timer_set(manager->unasked_timer,
+	timer_set(manager->unlisted_luns_timer,
 		  manager_now_ms(manager) + manager->setup.config->session.reinstate_timeout_ms);
 }
 
-void unasked_begin(struct manager *manager)
+void unlisted_luns_init(struct manager *manager)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
-		record->recall = MAP_RECALL_DUE;
+		record->recall = MAP_RECOVERY_DUE;
 }
 
-void unasked_end(struct manager *manager)
+void unlisted_luns_free(struct manager *manager)
 {
-	sd_event_source_disable_unref(take(manager->unasked_timer));
+	sd_event_source_disable_unref(take(manager->unlisted_luns_timer));
 }
 
 /* ---- LUNs that the drain covers ---- */
@@ -66,62 +66,62 @@ void unasked_end(struct manager *manager)
  * Assumes that a target presents a logical unit at the same LUN on all sessions, unless the drain's
  * own session has a different map at that LUN.
  */
-const struct proof_unit *proof_unit_behind(const struct proof *proof, const struct path *path)
+const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain, const struct path *path)
 {
-	const struct path *own = proof->session ? path_at(&proof->session->nexus, path->lun) : NULL;
+	const struct path *own = drain->session ? path_at(&drain->session->nexus, path->lun) : NULL;
 
-	if (strcmp(path->nexus->target, proof->row.target_name) != 0 ||
+	if (strcmp(path->nexus->target, drain->row.target_name) != 0 ||
 	    (own && own->map && own->map != path->map))
 		return NULL;
-	return proof_unit_at(proof, path->lun);
+	return write_drain_find_lun(drain, path->lun);
 }
 
-static bool was_asked(const struct proof *proof, const struct map *map)
+static bool drain_covers_map(const struct write_drain *drain, const struct map *map)
 {
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if (proof_unit_behind(proof, path))
+		if (crash_recovery_lun_of_path(drain, path))
 			return true;
 	return false;
 }
 
-void unasked_note(const struct proof *proof, struct map_record *record)
+void unlisted_luns_check_map(const struct write_drain *drain, struct map_record *record)
 {
-	if (record->recall != MAP_RECALL_DUE || proof->never_listed ||
-	    !map_record_knows(record, proof->row.target_name))
+	if (record->recall != MAP_RECOVERY_DUE || drain->lun_list_timed_out ||
+	    !map_record_has_target(record, drain->row.target_name))
 		return;
-	if (record->map && was_asked(proof, record->map))
+	if (record->map && drain_covers_map(drain, record->map))
 		return;
-	record->recall = MAP_RECALL_UNASKED;
-	restart_timer(proof->manager);
+	record->recall = MAP_RECOVERY_UNLISTED;
+	restart_timer(drain->manager);
 }
 
 /* ---- waiting maps ---- */
 
-bool unasked_holds(const struct manager *manager, const struct map_record *record)
+bool unlisted_luns_block_map(const struct manager *manager, const struct map_record *record)
 {
-	return manager->unasked_timer && record->recall == MAP_RECALL_UNASKED;
+	return manager->unlisted_luns_timer && record->recall == MAP_RECOVERY_UNLISTED;
 }
 
-bool unasked_behind(const struct manager *manager, const char *target_name)
+bool unlisted_luns_block_target(const struct manager *manager, const char *target_name)
 {
 	const struct map_record *record;
 
-	if (manager->unasked_timer)
+	if (manager->unlisted_luns_timer)
 		list_for_each(record, &manager->map_records, node)
-			if (unasked_holds(manager, record) &&
-			    (!target_name || map_record_knows(record, target_name)))
+			if (unlisted_luns_block_map(manager, record) &&
+			    (!target_name || map_record_has_target(record, target_name)))
 				return true;
 	return false;
 }
 
-void unasked_on_open(struct manager *manager, struct map_record *record)
+void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record)
 {
-	if (record->recall == MAP_RECALL_UNASKED)
-		events_tell(manager->events, EVENT_WRITE_DRAIN_TIMEOUT,
+	if (record->recall == MAP_RECOVERY_UNLISTED)
+		events_report(manager->events, EVENT_WRITE_DRAIN_TIMEOUT,
 			    &(struct event_subject){ MANAGER_EVENT_WARNING, "map", record->stored.name, NULL, NULL },
 			    "opening the map although writes of the previous daemon may not have finished: "
 			    "a session to its target did not list the LUN (reinstate-timeout)");
-	record->recall = MAP_RECALL_NONE;
+	record->recall = MAP_RECOVERY_NONE;
 }

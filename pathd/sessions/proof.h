@@ -14,10 +14,10 @@
 
 #include "sessions.h"
 
-#define PROOF_WAYS_MAX 4 /* our limit: alternative routes tried per round */
+#define WRITE_DRAIN_ROUTES_MAX 4 /* our limit: alternative routes tried per round */
 
 /** A LUN that has unacknowledged writes. */
-struct proof_unit {
+struct write_drain_lun {
 	uint64_t lun;
 	uint32_t block_bytes; /* 0: unknown */
 	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
@@ -34,24 +34,24 @@ struct proof_unit {
 };
 
 /** A route for a drain login: a portal and an outgoing interface, as in struct login_plan. */
-struct proof_way {
+struct write_drain_route {
 	struct iscsi_address address;
 	char from[PLANE_FROM_SIZE];
 };
 
 /** State of a drain on a temporary connection, usually through another portal or interface. */
-struct proof_elsewhere {
+struct write_drain_other_portal {
 	struct login_driver *driver;
 	struct barrier *barrier;
 	bool same_nexus; /* the login reached the portal group of the failed nexus */
 	unsigned int parts; /* timer ticks since the barriers were started */
-	struct proof_way ways[PROOF_WAYS_MAX];
+	struct write_drain_route ways[WRITE_DRAIN_ROUTES_MAX];
 	size_t count;
 	size_t next;
 };
 
-struct proof {
-	struct list node; /* in manager->proofs */
+struct write_drain {
+	struct list node; /* in manager->write_drains */
 	struct manager *manager;
 	struct session *session; /* NULL: no session, so the drain can only time out */
 	uint32_t session_id;
@@ -68,10 +68,10 @@ struct proof {
 	bool complete;           /* ->units is complete; crash recovery must first list the LUNs */
 	unsigned int silent;     /* as in struct write_drain_lun, until ->complete */
 	bool paused;             /* likewise */
-	bool never_listed;       /* listing the LUNs timed out, and an event reported it */
+	bool lun_list_timed_out;       /* listing the LUNs timed out, and an event reported it */
 	sd_event_source *timer;
-	struct proof_elsewhere elsewhere;
-	struct proof_unit *units;
+	struct write_drain_other_portal elsewhere;
+	struct write_drain_lun *units;
 	size_t count;
 };
 
@@ -79,60 +79,60 @@ struct proof {
  * Returns true if the session has since logged in to another portal group. It is then a different
  * I_T nexus and cannot confirm the drain.
  */
-static inline bool proof_has_moved(const struct proof *proof)
+static inline bool write_drain_group_changed(const struct write_drain *drain)
 {
-	return proof->portal_group == STORE_GROUP_SEVERAL;
+	return drain->portal_group == STORE_GROUP_SEVERAL;
 }
 
 /**
  * Merges two portal group values, each a tag or STORE_GROUP_*. Different tags give
  * STORE_GROUP_SEVERAL.
  */
-uint32_t proof_join_groups(uint32_t a, uint32_t b);
+uint32_t write_drain_merge_groups(uint32_t a, uint32_t b);
 /**
  * Returns the portal group tag from the last login or else from discovery, or STORE_GROUP_UNKNOWN.
  */
 uint32_t session_portal_group(const struct session *session);
 
 /** Returns the drain's entry for @lun, or NULL. */
-struct proof_unit *proof_unit_at(const struct proof *proof, uint64_t lun);
+struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, uint64_t lun);
 /**
- * Notifies the data plane whether a barrier for @unit is outstanding (@out), through any portal.
+ * Notifies the data plane whether a barrier for @entry is outstanding (@out), through any portal.
  */
-void proof_unit_barrier(struct proof *proof, struct proof_unit *unit, bool out);
+void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *entry, bool out);
 /**
- * Marks @unit as finished and lets the data plane release its writes.
+ * Marks @entry as finished and lets the data plane release its writes.
  * @confirmed: true if the old writes are known to have finished, false after a timeout
  */
-void proof_unit_over(struct proof *proof, struct proof_unit *unit, bool proven);
+void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry, bool confirmed);
 /** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
-bool proof_check(struct proof *proof);
+bool write_drain_check_done(struct write_drain *drain);
 
 /**
  * Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. Returns 0 or
  * -ENOMEM.
  */
-int proof_add_unit(struct proof *proof, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
+int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
 /**
  * Creates a crash recovery drain for a nexus that a previous daemon left open. Returns 0 or
  * -ENOMEM.
  */
-int proof_recall(struct manager *manager, const struct store_open_nexus *nexus);
+int crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus);
 
 /* write-drain-outage.c */
-/** The map of @unit's LUN, or NULL. */
-struct map *drain_map(const struct proof *proof, const struct proof_unit *unit);
+/** The map of @entry's LUN, or NULL. */
+struct map *drain_map(const struct write_drain *drain, const struct write_drain_lun *entry);
 /**
  * Is reinstate-timeout paused, because no path could take a write to the LUN?
- * @unit: NULL after a crash, while the session's LUNs are not known
+ * @entry: NULL after a crash, while the session's LUNs are not known
  */
-bool drain_is_paused(const struct proof *proof, const struct proof_unit *unit);
-/** Sends a check on each usable path of @unit's map, so that a failed idle path is detected. */
-void drain_check_paths(const struct proof *proof, const struct proof_unit *unit);
+bool drain_is_paused(const struct write_drain *drain, const struct write_drain_lun *entry);
+/** Sends a check on each usable path of @entry's map, so that a failed idle path is detected. */
+void drain_check_paths(const struct write_drain *drain, const struct write_drain_lun *entry);
 /** Starts the session's next login now, without the reconnect backoff. */
 void drain_reconnect(struct session *session);
 /** Kernel data plane: blocks the maps that have no path, and releases the held I/O if all are blocked. */
-void drain_release(struct proof *proof);
+void drain_release(struct write_drain *drain);
 /** Calls drain_release() for each drain that holds writes of @map. */
 void drains_release_map(const struct map *map);
 /** Must the paths of @map stay disabled? */
@@ -142,48 +142,48 @@ bool drains_block_map(const struct map *map);
 /**
  * Schedules a new check of the unpublished maps that may be waiting for this crash recovery drain.
  */
-void proof_let_maps_open(const struct proof *proof);
+void crash_recovery_recheck_maps(const struct write_drain *drain);
 /**
  * Called when a crash recovery drain is freed, because it has finished or the daemon is exiting.
  */
-void proof_end_recalled(const struct proof *proof);
+void crash_recovery_on_drain_freed(const struct write_drain *drain);
 /**
  * Called when any drain is freed. Deletes the open-nexus record if no session or other drain needs
  * it, or updates it to cover only the writes of the session.
  */
-void proof_close_row(const struct proof *proof);
+void write_drain_release_record(const struct write_drain *drain);
 
 /* proof-unasked.c */
 /**
  * Marks all known maps as possibly having old writes. Called at startup if open-nexus records
  * exist.
  */
-void unasked_begin(struct manager *manager);
-void unasked_end(struct manager *manager);
+void unlisted_luns_init(struct manager *manager);
+void unlisted_luns_free(struct manager *manager);
 /**
  * Returns the LUN of a crash recovery drain that @path, which may belong to any session, reaches;
  * or NULL.
  */
-const struct proof_unit *proof_unit_behind(const struct proof *proof, const struct path *path);
+const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain, const struct path *path);
 /**
  * Called once a crash recovery drain has its LUN list. If the LUN of @record is not on it, no
  * barrier can be sent, and the map has to wait for reinstate-timeout.
  */
-void unasked_note(const struct proof *proof, struct map_record *record);
+void unlisted_luns_check_map(const struct write_drain *drain, struct map_record *record);
 /** Returns true if the map of @record is waiting for that timeout. */
-bool unasked_holds(const struct manager *manager, const struct map_record *record);
+bool unlisted_luns_block_map(const struct manager *manager, const struct map_record *record);
 /** Returns true if any map of @target_name (NULL: of any target) is waiting for that timeout. */
-bool unasked_behind(const struct manager *manager, const char *target_name);
+bool unlisted_luns_block_target(const struct manager *manager, const char *target_name);
 /** Called when the map of @record is published. Emits a warning if its drain was not confirmed. */
-void unasked_on_open(struct manager *manager, struct map_record *record);
+void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record);
 
 /* proof-elsewhere.c */
-void proof_elsewhere_stop(struct proof *proof);
+void write_drain_login_stop(struct write_drain *drain);
 /** Returns true while a login or barrier is running on the temporary connection. */
-bool proof_elsewhere_runs(const struct proof *proof);
+bool write_drain_login_running(const struct write_drain *drain);
 /** Returns true if the temporary connection has reached the target. */
-bool proof_elsewhere_answers(const struct proof *proof);
+bool write_drain_login_connected(const struct write_drain *drain);
 
 /* task-barrier.c */
-/** Starts a barrier for @unit through @path, on the reinstated session itself. */
-void task_barrier(struct path *path, struct proof *proof, struct proof_unit *unit);
+/** Starts a barrier for @entry through @path, on the reinstated session itself. */
+void task_barrier(struct path *path, struct write_drain *drain, struct write_drain_lun *entry);

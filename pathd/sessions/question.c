@@ -9,7 +9,7 @@
 #include "base/cleanup.h"
 #include "address-scope.h"
 
-struct question {
+struct oneshot {
 	struct list node; /* in manager->questions */
 	struct manager *manager;
 	struct iscsi_address portal;
@@ -20,74 +20,74 @@ struct question {
 	struct command *command;
 };
 
-static void free_question(struct question *question)
+static void free_oneshot(struct oneshot *oneshot)
 {
-	discovery_run_cancel(question->run);
-	list_remove(&question->node);
-	free(question);
+	discovery_run_cancel(oneshot->run);
+	list_remove(&oneshot->node);
+	free(oneshot);
 }
 
-void questions_free(struct manager *manager)
+void discovery_oneshots_free(struct manager *manager)
 {
 	while (!list_empty(&manager->questions))
-		free_question(list_first(&manager->questions, struct question, node));
+		free_oneshot(list_first(&manager->questions, struct oneshot, node));
 }
 
-static void tell(const struct question *question, const struct iscsi_discovery *found)
+static void report_targets(const struct oneshot *oneshot, const struct iscsi_discovery *found)
 {
 	struct iscsi_discovery_record record;
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
 	size_t cursor = 0;
 
 	while (iscsi_discovery_next(found, &cursor, &record)) {
-		address_localize(&record.address, &question->portal);
-		command_part(question->command, record.spelling,
+		address_localize(&record.address, &oneshot->portal);
+		command_part(oneshot->command, record.spelling,
 			     iscsi_address_format(&record.address, true, address), NULL);
 	}
 }
 
-static int ask(struct question *question, struct fault *fault);
+static int start_discovery(struct oneshot *oneshot, struct fault *fault);
 
 static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login_retry retry,
 		    const struct fault *fault)
 {
-	struct question *question = owner;
-	struct command *command = question->command;
+	struct oneshot *oneshot = owner;
+	struct command *command = oneshot->command;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
-	struct fault told = { 0 };
+	struct fault prefixed = { 0 };
 
-	question->run = NULL;
+	oneshot->run = NULL;
 	if (fault)
-		told = *fault;
+		prefixed = *fault;
 	if (retry == ISCSI_LOGIN_RETRY_AUTH &&
-	    portal_algorithms_left(question->manager, question->auth_attempt)) {
-		question->auth_attempt++;
-		if (ask(question, &told) == 0)
+	    portal_algorithms_left(oneshot->manager, oneshot->auth_attempt)) {
+		oneshot->auth_attempt++;
+		if (start_discovery(oneshot, &prefixed) == 0)
 			return;
 	}
 	if (fault) {
-		fault_prefix(&told, "cannot ask %s for its targets",
-			     iscsi_address_format(&question->portal, false, portal));
-		command_fail(command, &told);
+		fault_prefix(&prefixed, "cannot ask %s for its targets",
+			     iscsi_address_format(&oneshot->portal, false, portal));
+		command_fail(command, &prefixed);
 	} else {
-		tell(question, found);
+		report_targets(oneshot, found);
 		iscsi_discovery_free(found);
 	}
-	free_question(question);
+	free_oneshot(oneshot);
 	command_release(command);
 }
 
-static int ask(struct question *question, struct fault *fault)
+static int start_discovery(struct oneshot *oneshot, struct fault *fault)
 {
-	const struct portal_question asked = { &question->portal, &question->options,
-					       question->number, question->auth_attempt };
-	struct manager *manager = question->manager;
+	const struct discovery_params params = { &oneshot->portal, &oneshot->options,
+					       oneshot->number, oneshot->auth_attempt };
+	struct manager *manager = oneshot->manager;
 	struct login_plan plan;
-	int code = portal_plan(manager, &asked, &plan, fault);
+	int code = portal_plan(manager, &params, &plan, fault);
 
 	if (code == 0)
 		code = discovery_run_start(manager->setup.event, manager->setup.pool, &plan,
-					   on_done, question, &question->run, fault);
+					   on_done, oneshot, &oneshot->run, fault);
 	login_plan_wipe(&plan);
 	return code;
 }
@@ -96,28 +96,28 @@ int manager_discover(struct manager *manager, const char *portal,
 		     const struct manager_login_options *options,
 		     const struct manager_reply *reply, struct fault *fault)
 {
-	struct question *question = calloc(1, sizeof(*question));
+	struct oneshot *oneshot = calloc(1, sizeof(*oneshot));
 	int code;
 
-	if (!question)
+	if (!oneshot)
 		return fault_set(fault, -ENOMEM, "no memory for a discovery");
-	list_append(&manager->questions, &question->node);
-	question->manager = manager;
+	list_append(&manager->questions, &oneshot->node);
+	oneshot->manager = manager;
 	/* Use a new portal number, so that concurrent discoveries have different ISIDs. */
-	question->number = manager->last_portal++;
-	code = iscsi_address_parse(portal, &question->portal, fault);
+	oneshot->number = manager->last_portal++;
+	code = iscsi_address_parse(portal, &oneshot->portal, fault);
 	if (code == 0)
-		code = iscsi_address_check(&question->portal, fault);
+		code = iscsi_address_check(&oneshot->portal, fault);
 	if (code == 0)
-		code = options_from_login(manager, options, &question->options, fault);
+		code = options_from_login(manager, options, &oneshot->options, fault);
 	if (code == 0)
-		code = command_new(manager, reply, &question->command, fault);
+		code = command_new(manager, reply, &oneshot->command, fault);
 	if (code == 0) {
-		code = ask(question, fault);
+		code = start_discovery(oneshot, fault);
 		if (code < 0)
-			command_drop(question->command);
+			command_drop(oneshot->command);
 	}
 	if (code < 0)
-		free_question(question);
+		free_oneshot(oneshot);
 	return code;
 }

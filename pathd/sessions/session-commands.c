@@ -14,7 +14,7 @@ static bool is_at(const struct nexus *nexus, const char *portal)
 	       iscsi_address_equal(&address, nexus->address);
 }
 
-bool nexus_selected(const struct nexus *nexus, const struct manager_which *which)
+bool nexus_selected(const struct nexus *nexus, const struct manager_session_selector *which)
 {
 	if (which->has_session && nexus->id != which->session_id)
 		return false;
@@ -25,14 +25,14 @@ bool nexus_selected(const struct nexus *nexus, const struct manager_which *which
 	return which->all || which->has_session || which->target || which->portal;
 }
 
-int nexus_none(struct fault *fault)
+int nexus_error_not_found(struct fault *fault)
 {
-	return fault_because(fault, CAUSE_NO_SESSION, -ENOENT, "there is no such session");
+	return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no such session");
 }
 
-int nexus_not_ours(const struct nexus *nexus, struct fault *fault)
+int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
 {
-	return fault_because(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
+	return fault_set_cause(fault, CAUSE_OTHER_TRANSPORT, -EOPNOTSUPP,
 			     "session %u is the port %s of transport %s: the kernel owns it, pathd "
 			     "did not log in there",
 			     nexus->id, nexus->target, nexus->transport);
@@ -57,14 +57,14 @@ static void rescan(struct nexus *nexus, struct command *command)
 		struct dsm_path_event event = { .kind = DSM_PATH_IDENTITY_HINT };
 
 		if (path->map)
-			map_show(path->map);
+			map_unhide(path->map);
 		path_event(path, &event);
 	}
-	units_forget_deleted(nexus);
+	luns_clear_deleted(nexus);
 	task_scan(nexus);
 }
 
-int manager_rescan(struct manager *manager, const struct manager_which *which,
+int manager_rescan(struct manager *manager, const struct manager_session_selector *which,
 		   const struct manager_reply *reply, struct fault *fault)
 {
 	struct command *command;
@@ -78,11 +78,11 @@ int manager_rescan(struct manager *manager, const struct manager_which *which,
 	list_for_each(nexus, &manager->nexuses, node)
 		count += nexus_selected(nexus, which);
 	if (count == 0)
-		return nexus_none(fault);
+		return nexus_error_not_found(fault);
 	code = command_new(manager, reply, &command, fault);
 	if (code < 0)
 		return code;
-	command_brings_maps(command);
+	command_await_maps(command);
 	list_for_each(nexus, &manager->nexuses, node)
 		if (nexus_selected(nexus, which))
 			rescan(nexus, command);
@@ -95,10 +95,10 @@ int manager_session_drop(struct manager *manager, uint32_t session_id, struct fa
 	const struct nexus *nexus = nexus_by_id(manager, session_id);
 
 	if (!nexus)
-		return fault_because(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
+		return fault_set_cause(fault, CAUSE_NO_SESSION, -ENOENT, "there is no session %u",
 				     session_id);
 	if (nexus->kind != NEXUS_ISCSI)
-		return nexus_not_ours(nexus, fault);
+		return nexus_error_unmanaged(nexus, fault);
 	if (nexus->number == 0)
 		return fault_set(fault, -ENOTCONN, "session %u is not logged in", session_id);
 	manager->setup.plane_ops->session_drop(manager->plane, session_id);

@@ -14,11 +14,11 @@
 #include "sessions.h"
 #include "manager/timer.h"
 
-#define CROWD 8                /* more concurrent logins than this are a login burst */
+#define LOGIN_BURST_THRESHOLD 8                /* more concurrent logins than this are a login burst */
 /* two SYN retransmissions, for an address that may be unreachable */
 #define UNKNOWN_CONNECT_MS 3500
-#define PROOF_PATIENCE_MS 5    /* if the login takes longer, drain through another portal */
-#define PROOF_PATIENCE_MAX_MS 15
+#define DRAIN_DELAY_MIN_MS 5    /* if the login takes longer, drain through another portal */
+#define DRAIN_DELAY_MAX_MS 15
 
 /* ---- the login ---- */
 
@@ -28,7 +28,7 @@
  */
 static struct iscsi_isid choose_isid(const struct session *session)
 {
-	return session->proof && session->link.negotiated ? session->link.negotiated->isid
+	return session->drain && session->link.negotiated ? session->link.negotiated->isid
 							  : session->identity.isid;
 }
 
@@ -49,7 +49,7 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	struct store_options options;
 	int code;
 
-	former_apply(session, &options);
+	previous_credentials_apply(session, &options);
 	code = options_plan(session->nexus.manager, &options, session->target,
 			    session->retry.auth_attempt, plan, fault);
 	if (code < 0)
@@ -65,8 +65,8 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	 * Every second attempt resolves the name again, because the host's address may have
 	 * changed.
 	 */
-	plan->recalls = session->nexus.reached && session->retry.attempts % 2 == 0;
-	if (session_kept_by_plane(session) && !session->proof)
+	plan->use_cached_address = session->nexus.reached && session->retry.attempts % 2 == 0;
+	if (session_kept_by_plane(session) && !session->drain)
 		plan->carrier = (struct login_carrier){
 			.ops = session->nexus.manager->setup.plane_ops,
 			.plane = session->nexus.manager->plane,
@@ -77,9 +77,9 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 	if (list_empty(&session->login_commands)) {
 		struct pace pace;
 
-		session_pace(session, &pace);
-		plan->login_timeout_ms = pace_attempt_ms(&pace, plan->login_timeout_ms);
-		plan->connect_timeout_ms = pace_connect_ms(&pace, plan->login_timeout_ms);
+		session_backoff_state(session, &pace);
+		plan->login_timeout_ms = backoff_login_timeout_ms(&pace, plan->login_timeout_ms);
+		plan->connect_timeout_ms = backoff_connect_timeout_ms(&pace, plan->login_timeout_ms);
 		plan->response_timeout_ms =
 			MIN_OF(plan->response_timeout_ms, plan->login_timeout_ms);
 	}
@@ -97,13 +97,13 @@ struct plane_session_timers session_timers(const struct session *session)
 	struct plane_session_timers timers = manager->setup.config->session.timers;
 
 	timers.path_timeout_ms = options_value(manager, session->options, LOGIN_PATH_TIMEOUT);
-	timers.path_timeout_ms = silence_ms(session, &timers);
+	timers.path_timeout_ms = adaptive_timeout_ms(session, &timers);
 	return timers;
 }
 
-static void follow_scan(struct session *session)
+static void apply_scan_mode(struct session *session)
 {
-	nexus_want_only(&session->nexus, options_value(session->nexus.manager, session->options,
+	nexus_set_manual_scan(&session->nexus, options_value(session->nexus.manager, session->options,
 						       LOGIN_SCAN) == LOGIN_SCANS_WANTED);
 }
 
@@ -112,7 +112,7 @@ void session_retime(struct session *session)
 	const struct manager *manager = session->nexus.manager;
 	const struct plane_session_timers timers = session_timers(session);
 
-	follow_scan(session);
+	apply_scan_mode(session);
 	if (session->nexus.number == 0)
 		return;
 	session->path_timeout_ms = timers.path_timeout_ms;
@@ -140,17 +140,17 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 	struct manager *manager = session->nexus.manager;
 	const struct config_session *config = &manager->setup.config->session;
 
-	follow_scan(session);
+	apply_scan_mode(session);
 	fill_names(session, names);
 	*out = (struct plane_session_config){
 		.session_id = session->nexus.id,
 		.nexus = ++manager->last_nexus,
-		.target = config->ask_all_units ? session->target->number : 0,
+		.target = config->revalidate_all_sessions ? session->target->number : 0,
 		.slots = options_value(manager, session->options, LOGIN_QUEUE_DEPTH),
 		.coalesce = config->coalesce,
 		.coalesce_us = config->coalesce_us,
 		.lun_reset = config->lun_reset,
-		.crowded = manager->admission->running > CROWD,
+		.crowded = manager->admission->running > LOGIN_BURST_THRESHOLD,
 		.timers = session_timers(session),
 		.names = names,
 	};
@@ -177,16 +177,16 @@ static void remember_chap(struct session *session, uint8_t algorithm)
 	struct target *target = session->target;
 	struct store_change put = { .kind = STORE_PUT_CHAP_MEMORY };
 
-	if (algorithm <= target->proven_algorithm)
+	if (algorithm <= target->best_chap_algorithm)
 		return;
-	target->proven_algorithm = algorithm;
+	target->best_chap_algorithm = algorithm;
 	snprintf(put.chap_memory.target_name, sizeof(put.chap_memory.target_name), "%s",
 		 target->name);
 	put.chap_memory.algorithm = algorithm;
 	manager_store(session->nexus.manager, &put, 1, NULL, NULL, NULL);
 }
 
-static void remember_move(struct session_link *link, const struct login_result *result)
+static void remember_redirect(struct session_link *link, const struct login_result *result)
 {
 	if (!result->moved)
 		return;
@@ -211,7 +211,7 @@ static void remember_link(struct session *session, const struct login_result *re
 	memcpy(link->interface, result->interface, sizeof(link->interface));
 	link->redirected = result->redirected || link->moved_to;
 	link->ipsec = result->ipsec;
-	remember_move(link, result);
+	remember_redirect(link, result);
 	link->login_ms = (uint32_t)(manager_now_ms(session->nexus.manager) - link->began_ms);
 	if (negotiated->has_portal_group) {
 		session->identity.address.has_tag = true;
@@ -229,17 +229,17 @@ static void remember_link(struct session *session, const struct login_result *re
  * the manager keeps the connection to itself and logs out after the barriers. The same applies to a
  * session that was logged out with writes in flight.
  */
-static void on_own_login(struct session *session, const struct login_result *result)
+static void on_drain_login(struct session *session, const struct login_result *result)
 {
-	if (session->proof) {
-		proof_here(session, result->fd, result->negotiated);
+	if (session->drain) {
+		write_drain_own_portal(session, result->fd, result->negotiated);
 		return;
 	}
 	close(result->fd); /* the drain has already timed out */
 	if (session->nexus.wanted)
 		session_connect(session, true);
 	else
-		session_end(session);
+		session_remove(session);
 }
 
 static void on_success(struct session *session, const struct login_result *result)
@@ -247,21 +247,21 @@ static void on_success(struct session *session, const struct login_result *resul
 	struct fault fault = { 0 };
 
 	timer_stop(session->retry.timer);
-	if (session->link.asks_only || !session->nexus.wanted) {
-		on_own_login(session, result);
+	if (session->link.drain_only || !session->nexus.wanted) {
+		on_drain_login(session, result);
 		return;
 	}
 	remember_link(session, result);
-	proof_on_login(session);
-	session_note_group(session);
+	write_drain_on_login(session);
+	session_update_nexus_record(session);
 	if (attach(session, result, &fault) < 0) {
 		session->retry.fault = fault;
-		session_wait(session, ISCSI_LOGIN_RETRY_SOON);
+		session_schedule_retry(session, ISCSI_LOGIN_RETRY_SOON);
 		return;
 	}
 	session->logins++;
-	session->link.auth = former_auth(session);
-	former_on_login(session);
+	session->link.auth = previous_credentials_auth(session);
+	previous_credentials_on_login(session);
 	session_note_auth(session);
 	if (!session->kept_for_boot)
 		login_keep_for_boot(session);
@@ -281,7 +281,7 @@ static bool algorithms_left(struct session *session)
 	uint8_t offer[ISCSI_CHAP_OFFER_MAX];
 
 	return iscsi_chap_offer(session->nexus.manager->setup.config->chap.algorithms,
-				session->target->proven_algorithm,
+				session->target->best_chap_algorithm,
 				session->retry.auth_attempt + 1, offer) > 0;
 }
 
@@ -289,7 +289,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		       enum iscsi_login_retry retry)
 {
 	const bool awaited = !list_empty(&session->login_commands);
-	struct fault told = *fault;
+	struct fault prefixed = *fault;
 
 	if (retry == ISCSI_LOGIN_RETRY_AUTH && algorithms_left(session)) {
 		session->retry.auth_attempt++;
@@ -297,7 +297,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		return;
 	}
 	session->retry.auth_attempt = 0;
-	if (former_try(session, retry, fault)) {
+	if (previous_credentials_try_next(session, retry, fault)) {
 		session_connect(session, true);
 		return;
 	}
@@ -305,25 +305,25 @@ void session_on_failure(struct session *session, const struct fault *fault,
 	session->retry.attempts++;
 	login_failure_count(session->nexus.manager, fault);
 	session->retry.fault = *fault;
-	fault_prefix(&told, "cannot log in to %s at %s", session->target->name,
+	fault_prefix(&prefixed, "cannot log in to %s at %s", session->target->name,
 		     session->identity.name);
-	session_answer(session, NULL, &told);
+	session_reply_to_logins(session, NULL, &prefixed);
 	if (awaited && !session->nexus.reached && session->login_id == 0 &&
 	    !session->kept_for_boot) {
 		nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
 		session_free(session);
 		return;
 	}
-	if (proof_elsewhere(session))
+	if (write_drain_other_portal(session))
 		return;
-	session_wait(session, retry);
+	session_schedule_retry(session, retry);
 }
 
 /*
  * Returns true if the connection has no IPsec, but IPsec was configured for the portal during the
  * login.
  */
-static bool is_too_plain(const struct session *session, const struct login_result *result)
+static bool lacks_required_ipsec(const struct session *session, const struct login_result *result)
 {
 	struct manager *manager = session->nexus.manager;
 
@@ -331,12 +331,12 @@ static bool is_too_plain(const struct session *session, const struct login_resul
 				  ipsec_find_named(manager, &result->address));
 }
 
-static void refuse_plain(struct session *session, const struct login_result *result)
+static void reject_unencrypted(struct session *session, const struct login_result *result)
 {
 	static const struct fault fault = { .code = -ECANCELED, .text = "the portal needs IPsec now" };
 
 	close(result->fd);
-	proof_on_login_failure(session, false);
+	write_drain_on_login_failure(session, false);
 	session_on_failure(session, &fault, ISCSI_LOGIN_RETRY_SOON);
 }
 
@@ -345,16 +345,16 @@ static void on_login(void *owner, const struct login_result *result)
 	struct session *session = owner;
 
 	session->link.driver = NULL;
-	admission_give(session->nexus.manager->admission, &session->admission);
+	admission_release(session->nexus.manager->admission, &session->admission);
 	session->retry.absent = result->absent;
 	if (!result->absent)
-		login_answered(session);
+		login_mark_reachable(session);
 	if (result->fault)
-		proof_on_login_failure(session, result->slow);
+		write_drain_on_login_failure(session, result->slow);
 	if (result->fault)
 		session_on_failure(session, result->fault, result->retry);
-	else if (is_too_plain(session, result))
-		refuse_plain(session, result);
+	else if (lacks_required_ipsec(session, result))
+		reject_unencrypted(session, result);
 	else
 		on_success(session, result);
 }
@@ -365,7 +365,7 @@ static int start_login(struct session *session, struct fault *fault)
 	struct login_plan plan;
 	int code = session_plan(session, &plan, fault);
 
-	session->link.asks_only = session->proof && session_kept_by_plane(session);
+	session->link.drain_only = session->drain && session_kept_by_plane(session);
 	session->link.began_ms = manager_now_ms(manager);
 	if (code == 0)
 		code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
@@ -391,19 +391,19 @@ void session_on_admitted(struct admission_request *request)
 	struct manager *manager = session->nexus.manager;
 	const uint64_t now_ms = manager_now_ms(manager);
 	const uint32_t usual_ms = 3 * session->link.login_ms;
-	const uint32_t patience_ms = MIN_OF(usual_ms, (uint32_t)PROOF_PATIENCE_MAX_MS);
+	const uint32_t drain_delay_ms = MIN_OF(usual_ms, (uint32_t)DRAIN_DELAY_MAX_MS);
 	struct fault fault = { 0 };
 
 	if (manager->closing)
 		return;
 	if (start_login(session, &fault) < 0) {
-		admission_give(manager->admission, request);
+		admission_release(manager->admission, request);
 		fail_later(session, &fault);
 		return;
 	}
-	if (session->proof && !session->retry.hurried)
+	if (session->drain && !session->retry.drain_deadline_passed)
 		timer_set(session->retry.timer,
-			  now_ms + MAX_OF(patience_ms, (uint32_t)PROOF_PATIENCE_MS));
+			  now_ms + MAX_OF(drain_delay_ms, (uint32_t)DRAIN_DELAY_MIN_MS));
 }
 
 void session_connect(struct session *session, bool urgent)
@@ -415,19 +415,19 @@ void session_connect(struct session *session, bool urgent)
 	if (!session->nexus.reached && session->retry.attempts == 0)
 		session->retry.down_since_ms = manager_now_ms(session->nexus.manager);
 	nexus_set_state(&session->nexus, MANAGER_SESSION_CONNECTING, NULL);
-	if (former_take_name(session, &fault) < 0) {
+	if (previous_name_select(session, &fault) < 0) {
 		fail_later(session, &fault);
 	} else if (!session->identity.isid_stored ||
-	    (!session->identity.open && session_leaves_writes(session))) {
+	    (!session->identity.open && session_needs_crash_recovery(session))) {
 		if (session_store_isid(session, &fault) < 0)
 			fail_later(session, &fault);
 	} else if (session->admission.state == ADMISSION_IDLE) {
-		admission_ask(session->nexus.manager->admission, &session->admission, urgent);
+		admission_acquire(session->nexus.manager->admission, &session->admission, urgent);
 	}
 }
 
 void session_cancel_login(struct session *session)
 {
 	login_driver_cancel(take(session->link.driver));
-	admission_give(session->nexus.manager->admission, &session->admission);
+	admission_release(session->nexus.manager->admission, &session->admission);
 }

@@ -16,7 +16,7 @@ static void inherit(const struct target *target, const struct iscsi_address *add
 		    const struct store_options *options, struct store_options *out)
 {
 	const uint32_t from = options->from_portal | options->from_target;
-	uint32_t said;
+	uint32_t requested;
 
 	memset(out, 0, sizeof(*out));
 	if (from == 0)
@@ -24,9 +24,9 @@ static void inherit(const struct target *target, const struct iscsi_address *add
 	target_options(target, address, out);
 	out->values.given &= from;
 	out->has_auth = out->has_auth && (from & STORE_FROM_AUTH);
-	said = out->values.given | (out->has_auth ? STORE_FROM_AUTH : 0);
-	out->from_portal &= said;
-	out->from_target &= said;
+	requested = out->values.given | (out->has_auth ? STORE_FROM_AUTH : 0);
+	out->from_portal &= requested;
+	out->from_target &= requested;
 }
 
 /*
@@ -53,11 +53,11 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * be corrected. A session that is logged in stays connected: its timers change now, and the other
  * options apply at its next login.
  */
-int session_change_options(struct session *session, const struct store_options *said, uint32_t dropped)
+int session_change_options(struct session *session, const struct store_options *requested, uint32_t dropped)
 {
 	const struct store_options auth = {
-		.has_auth = said->has_auth,
-		.credentials = said->credentials,
+		.has_auth = requested->has_auth,
+		.credentials = requested->credentials,
 	};
 	const struct store_options *before;
 	const struct store_options *shared;
@@ -65,14 +65,14 @@ int session_change_options(struct session *session, const struct store_options *
 
 	memcpy(&options, session->options, sizeof(options));
 	options_drop(&options, dropped, session->target, &session->identity.address);
-	options_change(&options, said);
+	options_change(&options, requested);
 	shared = options_share(session->nexus.manager, &options);
 	if (!shared)
 		return -ENOMEM;
 	before = session->options;
 	session->options = shared;
-	if (!options_have(session->nexus.manager, before, &auth))
-		former_remember(session, before);
+	if (!options_contain(session->nexus.manager, before, &auth))
+		previous_credentials_save(session, before);
 	options_unshare(before);
 	session_note_auth(session);
 	session_retime(session);
@@ -94,11 +94,11 @@ void sessions_inherit(struct manager *manager)
 	struct session *session;
 
 	list_for_each(session, &manager->sessions, node) {
-		struct store_options said;
+		struct store_options requested;
 
-		inherit(session->target, &session->identity.address, session->options, &said);
-		if (!options_have(manager, session->options, &said) &&
-		    session_change_options(session, &said, 0) == 0 && session->login_id != 0)
+		inherit(session->target, &session->identity.address, session->options, &requested);
+		if (!options_contain(manager, session->options, &requested) &&
+		    session_change_options(session, &requested, 0) == 0 && session->login_id != 0)
 			login_store(session);
 	}
 }

@@ -14,12 +14,12 @@
 #include "manager/timer.h"
 
 /* our limit for the flapping delay while I/O waits for the session */
-#define MISSED_PAUSE_MAX_MS 500
+#define LAST_PATH_DELAY_MAX_MS 500
 #define TIME2WAIT_MAX_S 60 /* our limit; a target that needs longer can reject the login */
 
 /* ---- backoff ---- */
 
-void session_pace(const struct session *session, struct pace *out)
+void session_backoff_state(const struct session *session, struct pace *out)
 {
 	const struct config_session *config = &session->nexus.manager->setup.config->session;
 
@@ -42,13 +42,13 @@ static uint32_t jitter(uint32_t pause_ms)
 	return (uint32_t)((uint64_t)pause_ms * (700 + (uint64_t)draw * 600 / UINT16_MAX) / 1000);
 }
 
-static uint32_t next_pause(struct session *session, enum iscsi_login_retry retry)
+static uint32_t next_delay_ms(struct session *session, enum iscsi_login_retry retry)
 {
 	struct pace pace;
 	uint32_t pause_ms;
 
-	session_pace(session, &pace);
-	pause_ms = pace_pause_ms(&pace, retry);
+	session_backoff_state(session, &pace);
+	pause_ms = backoff_delay_ms(&pace, retry);
 	if (retry == ISCSI_LOGIN_RETRY_SOON)
 		session->retry.pause_ms = pause_ms;
 	return pause_ms;
@@ -60,33 +60,33 @@ static bool is_login_status(const struct fault *fault)
 	       fault->cause <= CAUSE_LOGIN_NO_RESOURCES;
 }
 
-void session_wait(struct session *session, enum iscsi_login_retry retry)
+void session_schedule_retry(struct session *session, enum iscsi_login_retry retry)
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
 	const bool refused = retry == ISCSI_LOGIN_RETRY_NEVER || retry == ISCSI_LOGIN_RETRY_AUTH;
 
-	session->retry.at_ms = MAX_OF(now_ms + jitter(next_pause(session, retry)),
+	session->retry.at_ms = MAX_OF(now_ms + jitter(next_delay_ms(session, retry)),
 				      session->retry.not_before_ms);
 	timer_set(session->retry.timer, session->retry.at_ms);
 	session->nexus.refused = refused || is_login_status(&session->retry.fault);
 	nexus_set_state(&session->nexus, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_WAITING,
 			  session->told ? NULL : session->retry.fault.text);
 	session->told = true;
-	nexus_await_no_more(&session->nexus); /* maps stop waiting for an adopted session */
+	nexus_adoption_end(&session->nexus); /* maps stop waiting for an adopted session */
 }
 
-void session_on_proof(struct session *session)
+void session_on_drain_attempt(struct session *session)
 {
 	const bool wanted = session->nexus.wanted;
 
-	if (!wanted && !proof_can_ask(session)) {
-		session_end(session);
+	if (!wanted && !write_drain_can_confirm(session)) {
+		session_remove(session);
 		return;
 	}
 	/* While the drain is pending, a data plane that keeps the session must not get it back. */
 	if (session->retry.fault.code < 0 ||
-	    (session->proof && (session_kept_by_plane(session) || !wanted)))
-		session_wait(session, ISCSI_LOGIN_RETRY_SOON);
+	    (session->drain && (session_kept_by_plane(session) || !wanted)))
+		session_schedule_retry(session, ISCSI_LOGIN_RETRY_SOON);
 	else if (session->retry.at_ms > manager_now_ms(session->nexus.manager))
 		timer_set(session->retry.timer, session->retry.at_ms);
 	else
@@ -116,12 +116,12 @@ int session_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		session_on_failure(session, &fault, ISCSI_LOGIN_RETRY_NEVER);
 		break;
 	case MANAGER_SESSION_CONNECTING:
-		session->retry.hurried = true;
+		session->retry.drain_deadline_passed = true;
 		/*
 		 * Cancel the running login, because two logins with the same ISID would terminate
 		 * each other.
 		 */
-		if (proof_elsewhere(session))
+		if (write_drain_other_portal(session))
 			session_cancel_login(session);
 		break;
 	case MANAGER_SESSION_PROBING:
@@ -149,13 +149,13 @@ static uint64_t wait_ms(uint32_t time2wait_s, uint32_t most_s)
  */
 static uint64_t time2wait_ms(const struct session *session)
 {
-	const uint32_t ours_s =
+	const uint32_t offered_s =
 		options_value(session->nexus.manager, session->options, LOGIN_TIME2WAIT);
 
-	if (ours_s == 0 || !session->link.negotiated)
+	if (offered_s == 0 || !session->link.negotiated)
 		return 0;
 	return wait_ms(session->link.negotiated->parameters.time2wait_s,
-		       MAX_OF(ours_s, (uint32_t)TIME2WAIT_MAX_S));
+		       MAX_OF(offered_s, (uint32_t)TIME2WAIT_MAX_S));
 }
 
 /* Returns the Time2Wait from the target's Logout Response. */
@@ -173,7 +173,7 @@ static uint64_t logout_wait_ms(const struct session *session)
  * Warns once per series of flaps. A duplicate initiator name is a possible cause, because a target
  * terminates a session when another login uses its name and ISID (RFC 7143, 6.3.5).
  */
-static void tell_youth(const struct session *session, enum plane_down reason,
+static void log_session_flapping(const struct session *session, enum plane_down reason,
 		       const struct fault *fault)
 {
 	const bool by_target = reason == PLANE_DOWN_RESET || reason == PLANE_DOWN_TARGET;
@@ -181,7 +181,7 @@ static void tell_youth(const struct session *session, enum plane_down reason,
 	char name[16];
 	char why[400];
 
-	if (session->retry.youth.deaths != PACE_YOUNG_DEATHS + 1 || reason == PLANE_DOWN_DROPPED)
+	if (session->retry.flap_state.short_lived_count != BACKOFF_FLAPS_TOLERATED + 1 || reason == PLANE_DOWN_DROPPED)
 		return;
 	if (by_target)
 		snprintf(why, sizeof(why),
@@ -192,7 +192,7 @@ static void tell_youth(const struct session *session, enum plane_down reason,
 	else
 		snprintf(why, sizeof(why), "%s", fault ? fault->text : "connection ended");
 	snprintf(name, sizeof(name), "%u", session->nexus.id);
-	events_tell(session->nexus.manager->events,
+	events_report(session->nexus.manager->events,
 		    by_target ? EVENT_INITIATOR_NAME_CONFLICT : EVENT_SESSION_FLAPPING,
 		    &(struct event_subject){
 			    .level = MANAGER_EVENT_WARNING,
@@ -201,7 +201,7 @@ static void tell_youth(const struct session *session, enum plane_down reason,
 		    },
 		    "%s at %s: lost %u times in a row soon after its login, tried with growing "
 		    "pauses: %s",
-		    session->target->name, session->identity.name, session->retry.youth.deaths,
+		    session->target->name, session->identity.name, session->retry.flap_state.short_lived_count,
 		    why);
 }
 
@@ -209,7 +209,7 @@ static void tell_youth(const struct session *session, enum plane_down reason,
  * Returns true if one of the session's maps has no other path. I/O then waits for this session, so
  * it must reconnect quickly even if another host uses the same name.
  */
-static bool is_missed(const struct session *session)
+static bool has_map_without_path(const struct session *session)
 {
 	const struct path *path;
 
@@ -219,33 +219,33 @@ static bool is_missed(const struct session *session)
 	return false;
 }
 
-static uint32_t youth_pause_ms(struct session *session, uint64_t now_ms)
+static uint32_t flapping_delay_ms(struct session *session, uint64_t now_ms)
 {
 	const struct config_session *config = &session->nexus.manager->setup.config->session;
-	const uint32_t pause_ms = pace_on_death(&session->retry.youth, now_ms - session->link.up_ms,
+	const uint32_t pause_ms = backoff_on_disconnect(&session->retry.flap_state, now_ms - session->link.up_ms,
 						config->reconnect_min_ms, config->reconnect_max_ms);
 
-	return jitter(is_missed(session) ? MIN_OF(pause_ms, (uint32_t)MISSED_PAUSE_MAX_MS)
+	return jitter(has_map_without_path(session) ? MIN_OF(pause_ms, (uint32_t)LAST_PATH_DELAY_MAX_MS)
 					 : pause_ms);
 }
 
 /* Reconnects immediately, unless the session is flapping or Time2Wait applies. */
-static void come_back(struct session *session, enum plane_down reason, uint64_t now_ms)
+static void reconnect(struct session *session, enum plane_down reason, uint64_t now_ms)
 {
 	struct session_retry *retry = &session->retry;
 	uint64_t pause_ms = time2wait_ms(session);
 
 	if (reason != PLANE_DOWN_DROPPED) {
-		const uint32_t youth_ms = youth_pause_ms(session, now_ms);
+		const uint32_t flapping_ms = flapping_delay_ms(session, now_ms);
 
-		pause_ms = MAX_OF(pause_ms, youth_ms);
+		pause_ms = MAX_OF(pause_ms, flapping_ms);
 	}
-	if (retry->youth.deaths == 0)
+	if (retry->flap_state.short_lived_count == 0)
 		retry->pause_ms = 0;
 	retry->at_ms = MAX_OF(now_ms + pause_ms, retry->not_before_ms);
 	if (retry->at_ms <= now_ms)
 		session_connect(session, true);
-	else if (!proof_elsewhere(session))
+	else if (!write_drain_other_portal(session))
 		timer_set(retry->timer, retry->at_ms);
 }
 
@@ -253,7 +253,7 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 		     const struct fault *fault)
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
-	const bool asked = reason == PLANE_DOWN_LOGOUT;
+	const bool logged_out = reason == PLANE_DOWN_LOGOUT;
 
 	if (nexus != session->nexus.number)
 		return;
@@ -262,31 +262,31 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 	session->link.address[0] = '\0';
 	session->link.local[0] = '\0';
 	session->link.interface[0] = '\0';
-	proof_begin(session, nexus); /* even a logout may have interrupted slow writes */
+	write_drain_begin(session, nexus); /* even a logout may have interrupted slow writes */
 	nexus_take_down(&session->nexus);
 	if (reason == PLANE_DOWN_TIMEOUT)
-		silence_on_loss(session);
+		adaptive_timeout_on_expiry(session);
 	/*
 	 * If a drain is possible, the session logs in once more to drain its writes before it is
 	 * removed.
 	 */
-	if (!session->nexus.wanted && !proof_can_ask(session)) {
-		session_end(session);
+	if (!session->nexus.wanted && !write_drain_can_confirm(session)) {
+		session_remove(session);
 		return;
 	}
-	if (asked)
+	if (logged_out)
 		session->retry.not_before_ms = now_ms + logout_wait_ms(session);
 	else
 		session->drops++;
 	session->retry.down_since_ms = now_ms;
-	session->retry.proof_tried = asked; /* after a logout, the next login follows immediately */
-	session->retry.hurried = asked;
+	session->retry.other_portal_done = logged_out; /* after a logout, the next login follows immediately */
+	session->retry.drain_deadline_passed = logged_out;
 	session->retry.fault.code = 0;
 	session->nexus.refused = false;
 	nexus_set_state(&session->nexus, MANAGER_SESSION_WAITING,
 			  fault && fault->code < 0 ? fault->text : "connection ended");
-	come_back(session, reason, now_ms);
-	tell_youth(session, reason, fault);
+	reconnect(session, reason, now_ms);
+	log_session_flapping(session, reason, fault);
 }
 
 void session_on_async(struct session *session, const struct plane_async *async)

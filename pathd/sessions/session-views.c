@@ -39,7 +39,7 @@ static const char *last_error(const struct session *session)
 /* ---- negotiated parameters ---- */
 
 /* Returns all zeroes while the session is not logged in. */
-static const struct iscsi_negotiated *agreed_by(const struct session *session)
+static const struct iscsi_negotiated *negotiated_of(const struct session *session)
 {
 	static const struct iscsi_negotiated nothing;
 
@@ -47,7 +47,7 @@ static const struct iscsi_negotiated *agreed_by(const struct session *session)
 									&nothing;
 }
 
-static struct json_object *describe_agreed(const struct iscsi_parameters *agreed)
+static struct json_object *describe_negotiated(const struct iscsi_parameters *agreed)
 {
 	struct json_object *out = json_object_new_object();
 
@@ -101,7 +101,7 @@ static struct json_object *describe_option(const struct session *session,
  * Returns true if the session is logged in and has new credentials that the target has not accepted
  * yet.
  */
-static bool is_in_by_former(const struct session *session)
+static bool uses_previous_credentials(const struct session *session)
 {
 	return session->former.options && session->nexus.number != 0;
 }
@@ -119,7 +119,7 @@ static const char *auth_of(const struct session *session, const struct store_opt
 	if (session->nexus.number == 0)
 		return options_auth_name(options);
 	if (link->auth == STORE_AUTH_CHAP && session->logins == 0 &&
-	    (session->was_others || (chap->allow_none && !chap->required)))
+	    (session->foreign_login || (chap->allow_none && !chap->required)))
 		return "unknown";
 	if (options->credentials.auth != STORE_AUTH_NONE &&
 	    (session->logins == 0 ? link->auth == STORE_AUTH_NONE :
@@ -131,7 +131,7 @@ static const char *auth_of(const struct session *session, const struct store_opt
 static void put_auth(struct json_object *out, const struct session *session)
 {
 	const struct store_options *options =
-		is_in_by_former(session) ? session->former.options : session->options;
+		uses_previous_credentials(session) ? session->former.options : session->options;
 
 	put_text(out, "initiator", session->identity.initiator_name);
 	put_text_if(out, "own_initiator", options ? options->own_name : NULL);
@@ -140,7 +140,7 @@ static void put_auth(struct json_object *out, const struct session *session)
 		 options ? options_user(options, session->identity.initiator_name) : "");
 	put_text(out, "auth_source",
 		 options ? source_of(options, STORE_FROM_AUTH, options->has_auth) : "login");
-	put_flag(out, "former", is_in_by_former(session));
+	put_flag(out, "former", uses_previous_credentials(session));
 }
 
 static void put_options(struct json_object *out, const struct session *session)
@@ -178,7 +178,7 @@ static struct json_object *describe_stats(struct nexus *nexus)
 static struct json_object *describe_connection(struct nexus *nexus)
 {
 	const struct session *session = session_of(nexus);
-	const struct iscsi_negotiated *agreed = agreed_by(session);
+	const struct iscsi_negotiated *agreed = negotiated_of(session);
 	struct json_object *out = json_object_new_object();
 
 	put_number(out, "session", nexus->id);
@@ -222,10 +222,10 @@ static void put_names(struct json_object *out, const struct session *session)
 	put_text(out, "from", identity->from);
 	put_flag(out, "redirected", session->link.redirected);
 	put_flag(out, "ipsec", session->link.ipsec && session->nexus.number != 0);
-	put_number(out, "cid", agreed_by(session)->cid);
+	put_number(out, "cid", negotiated_of(session)->cid);
 	put_number(out, "tag", identity->address.has_tag ? identity->address.tag : 0);
 	put_text(out, "isid", text);
-	put_number(out, "tsih", agreed_by(session)->tsih);
+	put_number(out, "tsih", negotiated_of(session)->tsih);
 }
 
 static void put_attempts(struct json_object *out, const struct session *session,
@@ -247,11 +247,11 @@ static void put_attempts(struct json_object *out, const struct session *session,
 static struct json_object *describe_session(struct nexus *nexus)
 {
 	const struct session *session = session_of(nexus);
-	const struct iscsi_parameters *agreed = &agreed_by(session)->parameters;
+	const struct iscsi_parameters *agreed = &negotiated_of(session)->parameters;
 	struct json_object *out = json_object_new_object();
 	char left_out[400];
 
-	left_out_text(nexus, left_out, sizeof(left_out));
+	skipped_luns_format(nexus, left_out, sizeof(left_out));
 	put_number(out, "id", nexus->id);
 	put_text(out, "transport", nexus->transport);
 	put_text(out, "target", nexus->target);
@@ -261,7 +261,7 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_text(out, "local", session->link.local);
 	put_text(out, "interface", nexus->interface);
 	put_names(out, session);
-	put_word(out, "state", manager_session_state_name(state_of(nexus)));
+	put_enum(out, "state", manager_session_state_name(state_of(nexus)));
 	put_number(out, "nexus", nexus->number);
 	put_flag(out, "persistent", session->login_id != 0);
 	put_auth(out, session);
@@ -271,7 +271,7 @@ static struct json_object *describe_session(struct nexus *nexus)
 	put_text(out, "left_out", left_out);
 	put_number(out, "error_recovery_level", agreed->error_recovery_level);
 	if (nexus->number != 0)
-		put(out, "agreed", describe_agreed(agreed));
+		put(out, "agreed", describe_negotiated(agreed));
 	put(out, "stats", describe_stats(nexus));
 	return out;
 }

@@ -24,7 +24,7 @@ struct session *session_by_id(struct manager *manager, uint32_t session_id)
 	return nexus_session(nexus_by_id(manager, session_id));
 }
 
-void session_answer(struct session *session, const char *detail, const struct fault *fault)
+void session_reply_to_logins(struct session *session, const char *detail, const struct fault *fault)
 {
 	if (fault && session->retry.absent && !session->nexus.awaited)
 		commands_part_absent(&session->login_commands, session->identity.name, fault);
@@ -62,19 +62,19 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 	if (session->nexus.state != MANAGER_SESSION_CONNECTING)
 		return; /* an adopted session; its next login handles a failure */
 	if (code < 0) {
-		struct fault told = *fault;
+		struct fault prefixed = *fault;
 
-		fault_prefix(&told, "cannot keep the session's ISID");
-		session_on_failure(session, &told, ISCSI_LOGIN_RETRY_NEVER);
+		fault_prefix(&prefixed, "cannot keep the session's ISID");
+		session_on_failure(session, &prefixed, ISCSI_LOGIN_RETRY_NEVER);
 	} else {
 		session_connect(session, false);
 	}
 }
 
-static void name_isid(const struct session *session, const struct iscsi_isid *isid,
+static void fill_isid_record(const struct session *session, const struct iscsi_isid *isid,
 		      struct store_isid *out)
 {
-	session_name_nexus(session, out);
+	session_nexus_key(session, out);
 	out->isid = *isid;
 }
 
@@ -91,10 +91,10 @@ int session_store_isid(struct session *session, struct fault *fault)
 		return fault_set(fault, -ENOMEM, "no memory for a session");
 	change->manager = session->nexus.manager;
 	change->session_id = session->nexus.id;
-	name_isid(session, &session->identity.isid, &change->isid);
+	fill_isid_record(session, &session->identity.isid, &change->isid);
 	puts[0].isid = change->isid;
 	session_open_nexus(session, &puts[1].open_nexus);
-	code = manager_store(session->nexus.manager, puts, session_leaves_writes(session) ? 2 : 1,
+	code = manager_store(session->nexus.manager, puts, session_needs_crash_recovery(session) ? 2 : 1,
 			     on_isid_stored, change, fault);
 	if (code < 0)
 		return code;
@@ -114,8 +114,8 @@ static int find_isid(struct session *session, const struct iscsi_isid *kept,
 	struct isids *isids = session->nexus.manager->isids;
 
 	if (kept) {
-		name_isid(session, kept, isid);
-		if (isids_keep(isids, isid, is_new) == 0)
+		fill_isid_record(session, kept, isid);
+		if (isids_adopt(isids, isid, is_new) == 0)
 			return 0;
 	}
 	return isids_choose(isids, identity->initiator_name, session->target->name, identity->slot,
@@ -140,7 +140,7 @@ static int choose_isid(struct session *session, const struct iscsi_isid *kept, s
 /*
  * Stores the session ID if the slot's usual ID was taken, so that the new one survives a restart.
  */
-static void keep_number(const struct session *session)
+static void store_session_id(const struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 	struct store_change put = { .kind = STORE_PUT_SESSION_NUMBER };
@@ -157,16 +157,16 @@ static void keep_number(const struct session *session)
 void session_note_auth(struct session *session)
 {
 	const enum store_auth own = session->options->credentials.auth;
-	const bool has_others = session->logins == 0 && session->was_others;
+	const bool only_foreign_login = session->logins == 0 && session->foreign_login;
 
 	session->nexus.auth = (struct nexus_auth){
-		.known = session->logins > 0 || session->was_others,
-		.now = session->nexus.number != 0 || has_others ? session->link.auth : own,
+		.known = session->logins > 0 || session->foreign_login,
+		.now = session->nexus.number != 0 || only_foreign_login ? session->link.auth : own,
 		.next = own,
 	};
 }
 
-int session_leave_by(struct session *session, const char *from)
+int session_set_interface(struct session *session, const char *from)
 {
 	struct session_identity *identity = &session->identity;
 	char *name;
@@ -181,7 +181,7 @@ int session_leave_by(struct session *session, const char *from)
 
 int session_rename(struct session *session, const char *name, struct fault *fault)
 {
-	const char *kept = node_keep_name(session->nexus.manager, name);
+	const char *kept = node_intern_name(session->nexus.manager, name);
 
 	if (!kept)
 		return fault_set(fault, -ENOMEM, "no memory for a name");
@@ -213,7 +213,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->identity.open_group = STORE_GROUP_UNKNOWN;
 	session->identity.address = *request->address;
 	session->identity.portal = strdup(portal);
-	session->identity.initiator_name = node_keep_name(manager, request->initiator_name);
+	session->identity.initiator_name = node_intern_name(manager, request->initiator_name);
 	session->nexus.transport = "iscsi";
 	session->nexus.target = request->target->name;
 	session->nexus.portal = session->identity.portal;
@@ -231,7 +231,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 			  fault);
 	if (code == 0 && (!session->options || !session->identity.portal ||
 			  !session->identity.initiator_name ||
-			  session_leave_by(session, request->from ? request->from : "") < 0))
+			  session_set_interface(session, request->from ? request->from : "") < 0))
 		code = fault_set(fault, -ENOMEM, "no memory for a session");
 	if (code == 0)
 		code = timer_new(manager->setup.event, session_on_timer, session,
@@ -242,11 +242,11 @@ int session_new(struct manager *manager, const struct session_request *request,
 		session_free(session);
 		return code;
 	}
-	keep_number(session);
+	store_session_id(session);
 	session_note_auth(session);
 	login_claim_records(session);
-	former_recall(session);
-	proof_claim(session);
+	previous_secret_restore(session);
+	crash_recovery_attach_session(session);
 	*out = session;
 	return 0;
 }
@@ -254,21 +254,21 @@ int session_new(struct manager *manager, const struct session_request *request,
 /*
  * Makes the data plane discard its state for the session, now or after the logout. Acts only once.
  */
-static void forget(struct session *session)
+static void discard_in_plane(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 
-	if (manager->setup.plane_ops->session_forget && !session->forgotten)
-		manager->setup.plane_ops->session_forget(manager->plane, session->nexus.id);
+	if (manager->setup.plane_ops->session_discard && !session->forgotten)
+		manager->setup.plane_ops->session_discard(manager->plane, session->nexus.id);
 	session->forgotten = true;
 }
 
-static bool has_other_way(const struct map_record *record, const struct nexus *ending)
+static bool has_other_nexus(const struct map_record *record, const struct nexus *ending)
 {
 	const struct nexus *nexus;
 
 	list_for_each(nexus, &ending->manager->nexuses, node)
-		if (nexus != ending && map_record_knows(record, nexus_storage(nexus)))
+		if (nexus != ending && map_record_has_target(record, nexus_array_name(nexus)))
 			return true;
 	return false;
 }
@@ -278,16 +278,16 @@ static bool has_other_way(const struct map_record *record, const struct nexus *e
  * nexus can reach. This happens only for a session that is deliberately removed, not after a failed
  * login.
  */
-static void give_up_maps(const struct nexus *ending)
+static void abandon_maps(const struct nexus *ending)
 {
 	struct manager *manager = ending->manager;
 	const struct map_record *record;
 
-	if (!manager->setup.plane_ops->map_give_up || ending->wanted || !ending->reached)
+	if (!manager->setup.plane_ops->map_abandon || ending->wanted || !ending->reached)
 		return;
 	list_for_each(record, &manager->map_records, node)
-		if (map_record_knows(record, nexus_storage(ending)) && !has_other_way(record, ending))
-			manager->setup.plane_ops->map_give_up(manager->plane, record->stored.wwid);
+		if (map_record_has_target(record, nexus_array_name(ending)) && !has_other_nexus(record, ending))
+			manager->setup.plane_ops->map_abandon(manager->plane, record->stored.wwid);
 }
 
 void session_free(struct session *session)
@@ -295,19 +295,19 @@ void session_free(struct session *session)
 	struct manager *manager = session->nexus.manager;
 	struct target *target = session->target;
 
-	proof_leave(session);
+	write_drain_detach_session(session);
 	session_cancel_login(session);
 	if (!manager->closing)
-		give_up_maps(&session->nexus);
+		abandon_maps(&session->nexus);
 	nexus_clear(&session->nexus);
 	if (!manager->closing) {
 		login_drop_for_boot(session);
-		forget(session);
+		discard_in_plane(session);
 		session_close_nexus(session);
 	}
 	commands_release(&session->login_commands);
 	command_release(session->logout_command);
-	former_forget(session);
+	previous_credentials_discard(session);
 	sd_event_source_disable_unref(session->retry.timer);
 	free(session->link.negotiated);
 	free(session->link.moved_to);
@@ -319,7 +319,7 @@ void session_free(struct session *session)
 	free(session);
 	target->session_count--;
 	if (!manager->closing)
-		target_tidy(target);
+		target_free_if_unused(target);
 }
 
 /* ---- logout and removal ---- */
@@ -327,7 +327,7 @@ void session_free(struct session *session)
 void session_log_out(struct session *session, uint32_t drain_ms)
 {
 	struct manager *manager = session->nexus.manager;
-	const uint32_t answer_ms = 2000; /* our limit for the Logout Response */
+	const uint32_t response_ms = 2000; /* our limit for the Logout Response */
 	struct path *path;
 	struct path *after;
 
@@ -339,25 +339,25 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 		path_event(path, &event);
 	}
 	/* Publish tables without this session's paths before the data plane stops sending on it. */
-	while (proofs_reconcile_next(manager))
+	while (write_drains_reconcile_next(manager))
 		;
 	if (!session->nexus.wanted)
-		forget(session);
+		discard_in_plane(session);
 	manager->setup.plane_ops->session_logout(manager->plane, session->nexus.id, drain_ms);
-	timer_set(session->retry.timer, manager_now_ms(manager) + drain_ms + answer_ms);
+	timer_set(session->retry.timer, manager_now_ms(manager) + drain_ms + response_ms);
 }
 
-static void tell_ended(struct session *session)
+static void report_logged_out(struct session *session)
 {
 	command_part_session(session->logout_command, session->identity.name,
 			     session->login_id ? "logged out, until the next start (persistent)"
 					       : "logged out",
 			     session->nexus.id, NULL);
-	session_answer(session, NULL, &(struct fault){ .code = -ECANCELED,
+	session_reply_to_logins(session, NULL, &(struct fault){ .code = -ECANCELED,
 							 .text = "logged out meanwhile" });
 }
 
-void session_end(struct session *session)
+void session_remove(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 
@@ -368,20 +368,20 @@ void session_end(struct session *session)
 			session_log_out(session, manager->setup.config->session.logout_drain_ms);
 		return;
 	}
-	proof_leave(session);
+	write_drain_detach_session(session);
 	session_cancel_login(session);
 	timer_stop(session->retry.timer);
-	tell_ended(session);
+	report_logged_out(session);
 	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT, "ended");
 	session_free(session);
 }
 
-void session_retire(struct session *session)
+void session_remove_after_drain(struct session *session)
 {
 	const struct path *path;
 
-	if (session->nexus.number != 0 || !proof_can_ask(session)) {
-		session_end(session);
+	if (session->nexus.number != 0 || !write_drain_can_confirm(session)) {
+		session_remove(session);
 		return;
 	}
 	login_drop_for_boot(session);
@@ -393,15 +393,15 @@ void session_retire(struct session *session)
 /*
  * The removal cannot be cancelled once the data plane has been instructed to discard the session.
  */
-bool session_can_return(const struct session *session)
+bool session_can_cancel_removal(const struct session *session)
 {
 	const struct plane_ops *ops = session->nexus.manager->setup.plane_ops;
 
 	return !session->nexus.wanted && session->nexus.number == 0 &&
-	       !(ops->session_forget && session->forgotten);
+	       !(ops->session_discard && session->forgotten);
 }
 
-void session_return(struct session *session)
+void session_cancel_removal(struct session *session)
 {
 	const struct path *path;
 
@@ -420,9 +420,9 @@ void session_on_settled(struct session *session)
 {
 	char text[NEXUS_SUMMARY_SIZE];
 
-	if (!former_on_settled(session))
+	if (!previous_name_on_settled(session))
 		return;
 	nexus_summarize(&session->nexus, text);
-	proof_on_settled(session);
-	session_answer(session, text, NULL);
+	crash_recovery_on_settled(session);
+	session_reply_to_logins(session, text, NULL);
 }

@@ -18,13 +18,13 @@ void isns_server_free(struct isns_server *server);
  * Starts a query. It ends with portal_result_begin() or portal_fail(), unless the portal's state is
  * OK and the list of targets is unchanged.
  */
-void isns_server_ask(struct portal *portal);
-bool isns_server_is_asked(const struct isns_server *server);
+void isns_server_query(struct portal *portal);
+bool isns_server_query_running(const struct isns_server *server);
 void isns_server_cancel(struct isns_server *server);
 /** Schedules the next query. Called after a result has been applied. */
-void isns_server_plan_visit(struct portal *portal);
+void isns_server_schedule_query(struct portal *portal);
 /** Deregisters this node in the background. The portal may be freed immediately. */
-void isns_server_leave(struct portal *portal);
+void isns_server_deregister(struct portal *portal);
 /** Schedules a query of each server if the node's initiator name has changed. */
 void isns_servers_on_name(struct manager *manager);
 
@@ -49,7 +49,7 @@ const struct secret_sealed *node_target_secret(const struct manager *manager);
  * Returns a shared copy of @name that lives as long as the manager, because reservations identify
  * nexuses by it. Returns NULL if out of memory.
  */
-const char *node_keep_name(struct manager *manager, const char *name);
+const char *node_intern_name(struct manager *manager, const char *name);
 /**
  * Stores new node settings and then applies them. @node is a modified copy of
  * manager->node.planned.
@@ -81,35 +81,35 @@ uint32_t options_value(const struct manager *manager, const struct store_options
  * Overwrites @options with the options set in @requested, including "no authentication". Others are
  * kept.
  */
-void options_change(struct store_options *options, const struct store_options *said);
+void options_change(struct store_options *options, const struct store_options *requested);
 /**
  * Returns the mask of the options that are set on the login itself (not inherited) and absent from
  * @requested.
  */
-uint32_t options_unsaid(const struct store_options *options, const struct store_options *said);
+uint32_t options_omitted(const struct store_options *options, const struct store_options *requested);
 /** Resets the options in the mask @numbers to what the portal, target or configuration provides. */
 void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
 		  const struct iscsi_address *address);
 /** The parts of the credentials that a command omits, and that therefore keep their values. */
-struct credentials_unsaid {
+struct credentials_omitted {
 	bool user;
 	bool target_user;
-	bool proof; /* whether CHAP is mutual, and the target's secret */
+	bool mutual; /* whether CHAP is mutual, and the target's secret */
 };
-struct credentials_unsaid options_credentials_unsaid(const struct manager_login_options *from);
+struct credentials_omitted options_credentials_omitted(const struct manager_login_options *from);
 /** Copies the @omitted parts of the credentials from @current to @requested. */
-void options_amend(struct store_credentials *said, struct credentials_unsaid unsaid,
-		   const struct store_credentials *had);
+void options_amend(struct store_credentials *requested, struct credentials_omitted omitted,
+		   const struct store_credentials *current);
 /**
  * Completes @requested, which was built from @from, with the options in @current that it omits.
  * Used when a portal or static target is added again.
  */
-void options_keep_unsaid(struct store_options *said, const struct manager_login_options *from,
-			 const struct store_options *had);
+void options_keep_omitted(struct store_options *requested, const struct manager_login_options *from,
+			 const struct store_options *current);
 bool options_same(const struct manager *manager, const struct store_options *a, const struct store_options *b);
 /** Returns true if applying @requested to @options would change nothing. */
-bool options_have(const struct manager *manager, const struct store_options *options,
-		  const struct store_options *said);
+bool options_contain(const struct manager *manager, const struct store_options *options,
+		  const struct store_options *requested);
 /**
  * Returns the initiator name for a login with @options: its own if it has one, otherwise the
  * node's.
@@ -139,7 +139,7 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * -ENOMEM.
  * @dropped: mask of options to reset, see options_drop()
  */
-int session_change_options(struct session *session, const struct store_options *said, uint32_t dropped);
+int session_change_options(struct session *session, const struct store_options *requested, uint32_t dropped);
 /**
  * Updates the inherited options of all sessions after the options of a portal or target have
  * changed.
@@ -172,9 +172,9 @@ void portal_discover(struct portal *portal, struct command *command);
  * Starts a discovery for @command. A running one is joined if other commands wait for it, otherwise
  * restarted.
  */
-void portal_ask_anew(struct portal *portal, struct command *command);
+void portal_rediscover(struct portal *portal, struct command *command);
 /** Schedules a discovery within @delay_ms. It is skipped if one is running at that time. */
-void portal_ask_within(struct portal *portal, uint32_t delay_ms);
+void portal_schedule_discovery(struct portal *portal, uint32_t delay_ms);
 /** Records a failed discovery, fails the waiting commands and schedules a retry. */
 void portal_fail(struct portal *portal, const struct fault *fault);
 /** Finds a SendTargets portal or an iSNS server. An address cannot be both. */
@@ -183,10 +183,10 @@ struct portal *portal_find(struct manager *manager, const struct iscsi_address *
 int portal_remove(const struct portal *portal, const struct manager_reply *reply, struct fault *fault);
 void portal_free(struct portal *portal);
 /** Called when a discovery result has been applied completely. */
-void portal_on_taken(struct portal *portal, const struct iscsi_discovery_summary *summary);
+void portal_on_result_applied(struct portal *portal, const struct iscsi_discovery_summary *summary);
 
 /** The parameters of a discovery login. */
-struct portal_question {
+struct discovery_params {
 	const struct iscsi_address *address;
 	const struct store_options *options;
 	uint32_t number;           /* gives concurrent discoveries different ISIDs */
@@ -196,7 +196,7 @@ struct portal_question {
  * Fills @plan for a discovery login. Returns 0 or a negative errno. The caller wipes @plan in both
  * cases.
  */
-int portal_plan(struct manager *manager, const struct portal_question *question,
+int portal_plan(struct manager *manager, const struct discovery_params *question,
 		struct login_plan *plan, struct fault *fault);
 /** Returns true if more CHAP algorithms can be offered after @attempt. */
 bool portal_algorithms_left(const struct manager *manager, unsigned int attempt);
@@ -205,20 +205,20 @@ bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
 void pings_free(struct manager *manager);
 
 /* question.c */
-void questions_free(struct manager *manager);
+void discovery_oneshots_free(struct manager *manager);
 
 /* portal-answer.c */
 /** Starts applying a discovery result. Consumes @found even on failure. Returns 0 or -ENOMEM. */
-int portal_answer_begin(struct portal *portal, struct iscsi_discovery *found);
+int portal_result_begin(struct portal *portal, struct iscsi_discovery *found);
 /** Applies one batch of the pending discovery results. Returns false if there was nothing to do. */
-bool portal_answers_take(struct manager *manager);
+bool portal_results_apply_batch(struct manager *manager);
 /**
  * Sends @command, which joined a running discovery, the targets that other commands have already
  * received.
  */
-void portal_answer_tell_again(const struct portal *portal, struct command *command);
+void portal_result_replay(const struct portal *portal, struct command *command);
 /** Stops applying the portal's result. The part that was already applied is kept. */
-void portal_answer_end(struct portal *portal);
+void portal_result_stop(struct portal *portal);
 
 /* target.c */
 #define INSTANCE_PORTALS_MAX 64 /* our limit: per target and discovery mechanism */
@@ -231,9 +231,9 @@ const char *target_spelling(const struct target *target);
  * Returns true if @spelling, reported by @instance, should replace the known spelling of the
  * target's name.
  */
-bool target_instance_spells(const struct target_instance *instance, const char *spelling);
+bool target_prefers_spelling(const struct target_instance *instance, const char *spelling);
 /** Sets and stores the spelling of the target's name. */
-void target_spell(struct target *target, const char *spelling);
+void target_set_spelling(struct target *target, const char *spelling);
 /** Loads the stored spellings. Call it after everything that creates targets at startup. */
 void targets_load_spellings(struct manager *manager, const struct store_image *image);
 /**
@@ -246,11 +246,11 @@ bool target_is_reported(const struct target *target);
  */
 bool target_is_hidden(const struct target *target);
 /** Frees @target if it has no instance, no session and no stored login. */
-void target_tidy(struct target *target);
+void target_free_if_unused(struct target *target);
 void target_free(struct target *target);
 struct target_instance *target_instance_get(struct target *target, struct portal *portal);
 int target_instance_add_address(struct target_instance *instance,
-				const struct iscsi_address *told);
+				const struct iscsi_address *reported);
 void target_instance_free(struct target_instance *instance);
 int targets_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 /**
@@ -281,7 +281,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault);
 void session_free(struct session *session);
 /** Sets the outgoing interface ("": any), effective from the next login. Returns 0 or -ENOMEM. */
-int session_leave_by(struct session *session, const char *from);
+int session_set_interface(struct session *session, const char *from);
 /**
  * Changes the initiator name, which makes the session a different I_T nexus. The session must be
  * logged out and have no outstanding commands.
@@ -301,17 +301,17 @@ int session_store_isid(struct session *session, struct fault *fault);
 struct session *nexus_session(struct nexus *nexus);
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
 /** Reports the result to the commands that wait for the session's login, and releases them. */
-void session_answer(struct session *session, const char *detail, const struct fault *fault);
+void session_reply_to_logins(struct session *session, const char *detail, const struct fault *fault);
 /** Removes the session: immediately if it is down, otherwise after its logout. */
-void session_end(struct session *session);
+void session_remove(struct session *session);
 /** Like session_remove(), but a session that is down first completes its write drain. */
-void session_retire(struct session *session);
+void session_remove_after_drain(struct session *session);
 /**
  * Returns true if the session only remains for its write drain, so that its removal can be
  * cancelled.
  */
-bool session_can_return(const struct session *session);
-void session_return(struct session *session);
+bool session_can_cancel_removal(const struct session *session);
+void session_cancel_removal(struct session *session);
 /** Called when all LUNs of the session have been scanned. Completes the waiting login commands. */
 void session_on_settled(struct session *session);
 
@@ -329,12 +329,12 @@ uint16_t session_free_slot(struct manager *manager, const struct target *target,
 
 /* session-retry.c */
 /** Schedules the next login after a backoff delay. @retry classifies the last failure. */
-void session_wait(struct session *session, enum iscsi_login_retry retry);
+void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
 void session_on_async(struct session *session, const struct plane_async *async);
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
-void session_pace(const struct session *session, struct pace *out);
+void session_backoff_state(const struct session *session, struct pace *out);
 
 /* login-failures.c */
 void login_failure_count(struct manager *manager, const struct fault *fault);
@@ -351,7 +351,7 @@ void session_on_admitted(struct admission_request *request);
  * Resumes the reconnect or the removal after a drain attempt on a temporary connection. May free
  * the session.
  */
-void session_on_proof(struct session *session);
+void session_on_drain_attempt(struct session *session);
 /** Moves I/O to other paths and logs out, at the request of a command or of the target. */
 void session_log_out(struct session *session, uint32_t drain_ms);
 struct plane_session_timers session_timers(const struct session *session);
@@ -372,39 +372,39 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 
 /* silence.c: adaptive path-timeout for targets that stop responding while their disk is slow */
 /** Called when the session has failed because path-timeout expired. */
-void silence_on_loss(struct session *session);
+void adaptive_timeout_on_expiry(struct session *session);
 /**
  * Called when the session's unacknowledged writes to @map have drained and are resent. @map may be
  * NULL.
  */
-void silence_on_proof(const struct session *session, struct map *map);
+void adaptive_timeout_on_drained(const struct session *session, struct map *map);
 /** Returns the effective path-timeout of the session. @timers holds the configured values. */
-uint32_t silence_ms(const struct session *session, const struct plane_session_timers *timers);
+uint32_t adaptive_timeout_ms(const struct session *session, const struct plane_session_timers *timers);
 
 /* proof.c */
 /** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
-void proof_begin(struct session *session, uint32_t nexus);
+void write_drain_begin(struct session *session, uint32_t nexus);
 /**
  * Called when the session has logged in again. In the same portal group, each path sends a barrier
  * after its probe. In another group, the drain can only time out.
  */
-void proof_on_login(struct session *session);
+void write_drain_on_login(struct session *session);
 /** Records a failed login. @slow is as in struct login_result. */
-void proof_on_login_failure(struct session *session, bool slow);
+void write_drain_on_login_failure(struct session *session, bool slow);
 /**
  * Called when @path has been probed on the current nexus. Starts a barrier if its LUN needs one.
  */
-void proof_on_path(struct path *path);
+void write_drain_on_path_probed(struct path *path);
 /** Returns true if the session has a drain that a login with its ISID can confirm. */
-bool proof_can_ask(const struct session *session);
+bool write_drain_can_confirm(const struct session *session);
 /** Emits a warning that the data plane cannot hold the unacknowledged writes any longer. */
-void proof_on_unheld(const struct session *session, const struct fault *fault);
+void write_drain_on_hold_failed(const struct session *session, const struct fault *fault);
 /**
  * Detaches the drain from a session that is being removed. It sends no more barriers and runs until
  * it times out.
  */
-void proof_leave(struct session *session);
-void proofs_free(struct manager *manager);
+void write_drain_detach_session(struct session *session);
+void write_drains_free(struct manager *manager);
 
 /* write-drain-outage.c */
 /** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
@@ -415,16 +415,16 @@ void drain_on_adoption(struct session *session);
  * Returns true if the session's writes can be executed after this daemon has exited. Such a session
  * needs an open-nexus record in the state database before it logs in.
  */
-bool session_leaves_writes(const struct session *session);
+bool session_needs_crash_recovery(const struct session *session);
 /** Fills in the key of the session's open-nexus record. The ISID is left zero. */
-void session_name_nexus(const struct session *session, struct store_isid *out);
+void session_nexus_key(const struct session *session, struct store_isid *out);
 /** Fills in the current content of the session's open-nexus record. The caller stores it. */
 void session_open_nexus(struct session *session, struct store_open_nexus *out);
 /**
  * Rewrites the open-nexus record if the portal group that may have the session's writes has
  * changed.
  */
-void session_note_group(struct session *session);
+void session_update_nexus_record(struct session *session);
 /**
  * Deletes the open-nexus record of a session that has no outstanding writes, unless a drain still
  * needs it.
@@ -434,26 +434,26 @@ void session_close_nexus(struct session *session);
  * At daemon exit, halts the data plane and deletes the records of all sessions without
  * unacknowledged writes. Afterwards the data plane accepts only close().
  */
-void proofs_close_nexuses(struct manager *manager);
+void crash_recovery_shutdown(struct manager *manager);
 /** Creates a drain for each open-nexus record that a previous daemon left. */
-void proofs_recall(struct manager *manager, const struct store_image *image);
+void crash_recovery_start(struct manager *manager, const struct store_image *image);
 /**
  * Returns true if crash recovery may be keeping a map unpublished. The users of such a map are
  * unknown.
  */
-bool proofs_hold_maps(const struct manager *manager);
+bool crash_recovery_blocks_maps(const struct manager *manager);
 /** Attaches a new session to the crash recovery drain of its nexus, if there is one. */
-void proof_claim(struct session *session);
+void crash_recovery_attach_session(struct session *session);
 /**
  * Called when all LUNs of the session have been scanned. Completes the LUN list of its crash
  * recovery drain.
  */
-void proof_on_settled(struct session *session);
+void crash_recovery_on_settled(struct session *session);
 /**
  * Updates the table of the next map marked by map_touch(). A map that must wait for crash recovery
  * is not published, and is marked again later. Returns false if no map is marked.
  */
-bool proofs_reconcile_next(struct manager *manager);
+bool write_drains_reconcile_next(struct manager *manager);
 
 /* proof-elsewhere.c */
 /**
@@ -463,12 +463,12 @@ bool proofs_reconcile_next(struct manager *manager);
  * called later. Until then the session does not log in, because it is the same I_T nexus, unless a
  * barrier takes longer than reinstate-timeout.
  */
-bool proof_elsewhere(struct session *session);
+bool write_drain_other_portal(struct session *session);
 /**
  * Runs the drain on a connection to the session's own portal that was logged in for this purpose.
  * Consumes @fd.
  */
-void proof_here(struct session *session, int fd, const struct iscsi_negotiated *negotiated);
+void write_drain_own_portal(struct session *session, int fd, const struct iscsi_negotiated *negotiated);
 
 /* persistent.c */
 /** Returns the stored login with this @slot, or NULL. */
@@ -477,12 +477,12 @@ struct login_record *login_record_at(const struct target *target, uint16_t slot)
 int login_record_add(struct manager *manager, const struct login_record *from);
 void login_record_free(struct login_record *record);
 /** Frees @record and deletes it from the state database. Its session must already be removed. */
-void login_record_forget(struct manager *manager, struct login_record *record);
+void login_record_delete(struct manager *manager, struct login_record *record);
 /**
  * Records that a host responded at the session's portal. From now on, even after a restart, the
  * session is reported as missing while it is down.
  */
-void login_answered(struct session *session);
+void login_mark_reachable(struct session *session);
 /**
  * Loads all records. Do this before creating sessions, because records reserve slots and keep
  * targets alive.
@@ -514,64 +514,64 @@ int logins_start(struct manager *manager, const struct store_image *image, struc
 
 /* former.c */
 /** Saves the credentials in @options as a fallback, after the session was given new ones. */
-void former_remember(struct session *session, const struct store_options *options);
+void previous_credentials_save(struct session *session, const struct store_options *options);
 /**
  * Rewrites the record of the previous credentials, for example after the login's persistence has
  * changed.
  */
-void former_store(struct session *session);
-void former_forget(struct session *session);
+void previous_credentials_store(struct session *session);
+void previous_credentials_discard(struct session *session);
 /** Called before the default target secret for mutual CHAP changes to @next (length 0: none). */
-void former_on_target_secret(struct manager *manager, const struct secret_sealed *next);
+void previous_secret_on_change(struct manager *manager, const struct secret_sealed *next);
 /**
  * For a new session, saves the old default target secret if its file changed while the daemon was
  * not running.
  */
-void former_recall(struct session *session);
+void previous_secret_restore(struct session *session);
 /** Returns the initiator name that the target last accepted. */
-const char *former_name(const struct session *session);
+const char *previous_name_or_current(const struct session *session);
 /**
  * Before a login, switches the session to the initiator name to try, because the node may have been
  * renamed.
  */
-int former_take_name(struct session *session, struct fault *fault);
+int previous_name_select(struct session *session, struct fault *fault);
 /**
  * After a failed login, selects the next mix of new and previous settings. Returns true to retry
  * immediately.
  */
-bool former_try(struct session *session, enum iscsi_login_retry retry, const struct fault *fault);
+bool previous_credentials_try_next(struct session *session, enum iscsi_login_retry retry, const struct fault *fault);
 /**
  * Called after a successful login. Discards the previous credentials if the new ones were accepted.
  */
-void former_on_login(struct session *session);
+void previous_credentials_on_login(struct session *session);
 /**
  * Called when all LUNs of the session have been scanned. Returns false if the session logs out to
  * retry with the previous initiator name, because the new one sees no LUNs. Many arrays accept any
  * login but present LUNs only to the names in an access list.
  */
-bool former_on_settled(struct session *session);
+bool previous_name_on_settled(struct session *session);
 /** Returns the authentication method of the current or next login. */
-enum store_auth former_auth(const struct session *session);
+enum store_auth previous_credentials_auth(const struct session *session);
 /**
  * Copies the options for the current or next login to @options, with the previous credentials if
  * selected.
  */
-void former_apply(const struct session *session, struct store_options *options);
+void previous_credentials_apply(const struct session *session, struct store_options *options);
 
 /* wishes.c */
 /**
  * At startup, adds the portals and logins that configuration files declare. Only a reload removes
  * undeclared ones.
  */
-void wishes_start(struct manager *manager);
+void reconcile_at_startup(struct manager *manager);
 /** Starts the declared logins that are missing, for example after new targets were discovered. */
-void wishes_log_in(struct manager *manager, struct command *whole);
-void wishes_free_steps(struct manager *manager);
+void reconcile_add_logins(struct manager *manager, struct command *whole);
+void reconcile_free_steps(struct manager *manager);
 /**
  * Checks whether a command may change @what. Returns -EPERM if it is declared in @file ("": in no
  * file).
  */
-int wish_may_change(const char *file, const char *what, struct fault *fault);
+int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault);
 
 /* node-corosync.c */
 /**

@@ -10,17 +10,17 @@
 #include "base/array.h"
 #include "manager/timer.h"
 
-#define CALM_LOOK_MS 5000 /* our choice: check interval while a map has an extended timeout */
+#define DECAY_INTERVAL_MS 5000 /* our choice: check interval while a map has an extended timeout */
 
 /* Updates the session's path-timeout, which is the longest timeout among its maps. */
-static void follow_maps(struct session *session)
+static void update_session_timeout(struct session *session)
 {
 	if (session->nexus.number != 0 &&
 	    session_timers(session).path_timeout_ms != session->path_timeout_ms)
 		session_retime(session);
 }
 
-static void tell(struct map *map, uint32_t timeout_ms)
+static void warn_timeout_extended(struct map *map, uint32_t timeout_ms)
 {
 	char text[160];
 
@@ -29,7 +29,7 @@ static void tell(struct map *map, uint32_t timeout_ms)
 		 "path-timeout beyond %u ms",
 		 timeout_ms);
 	map_note(map, text);
-	events_tell(map->manager->events, EVENT_PATH_TIMEOUT_EXTENDED,
+	events_report(map->manager->events, EVENT_PATH_TIMEOUT_EXTENDED,
 		    &(struct event_subject){
 			    .level = MANAGER_EVENT_WARNING,
 			    .noun = "map",
@@ -38,15 +38,15 @@ static void tell(struct map *map, uint32_t timeout_ms)
 		    "%s", text);
 }
 
-static void follow_all(struct manager *manager)
+static void update_all_timeouts(struct manager *manager)
 {
 	struct session *session;
 
 	list_for_each(session, &manager->sessions, node)
-		follow_maps(session);
+		update_session_timeout(session);
 }
 
-static int on_calm_timer(sd_event_source *source, uint64_t usec, void *owner)
+static int on_decay_timer(sd_event_source *source, uint64_t usec, void *owner)
 {
 	struct manager *manager = owner;
 	const uint64_t now_ms = manager_now_ms(manager);
@@ -55,25 +55,25 @@ static int on_calm_timer(sd_event_source *source, uint64_t usec, void *owner)
 	struct map *map;
 
 	list_for_each(map, &manager->maps, node) {
-		shorter |= map_silence_calm_down(&map->silence, now_ms);
+		shorter |= map_timeout_decay(&map->silence, now_ms);
 		again |= map->silence.doublings > 0;
 	}
 	if (shorter)
-		follow_all(manager);
+		update_all_timeouts(manager);
 	if (again)
-		timer_set(source, now_ms + CALM_LOOK_MS);
+		timer_set(source, now_ms + DECAY_INTERVAL_MS);
 	return 0;
 }
 
-static void calm_down_later(struct manager *manager)
+static void schedule_decay(struct manager *manager)
 {
-	if (!manager->calm_timer && timer_new(manager->setup.event, on_calm_timer, manager,
-					      &manager->calm_timer, NULL) < 0)
+	if (!manager->quiet_timer && timer_new(manager->setup.event, on_decay_timer, manager,
+					      &manager->quiet_timer, NULL) < 0)
 		return;
-	timer_set(manager->calm_timer, manager_now_ms(manager) + CALM_LOOK_MS);
+	timer_set(manager->quiet_timer, manager_now_ms(manager) + DECAY_INTERVAL_MS);
 }
 
-void silence_on_loss(struct session *session)
+void adaptive_timeout_on_expiry(struct session *session)
 {
 	const uint32_t timeout_ms = session_timers(session).path_timeout_ms;
 	const struct path *path;
@@ -82,16 +82,16 @@ void silence_on_loss(struct session *session)
 
 	/* All maps, because the kernel does not show which LUN has a flush in flight. */
 	list_for_each(path, &session->nexus.paths, node) {
-		const struct proof_unit *unit = session->proof ? proof_unit_at(session->proof, path->lun) : NULL;
+		const struct write_drain_lun *entry = session->drain ? write_drain_find_lun(session->drain, path->lun) : NULL;
 		struct map *map = path->map;
 
-		if (!map || !map_silence_on_loss(&map->silence, session->nexus.id, map->in_service == 0,
+		if (!map || !map_timeout_on_loss(&map->silence, session->nexus.id, map->in_service == 0,
 						 timeout_ms, manager_now_ms(map->manager)))
 			continue;
 		if (!first)
 			first = map;
-		if (unit && !unit->over) {
-			tell(map, timeout_ms);
+		if (entry && !entry->over) {
+			warn_timeout_extended(map, timeout_ms);
 			reported = true;
 		}
 	}
@@ -99,22 +99,22 @@ void silence_on_loss(struct session *session)
 		return;
 	/* Without unacknowledged writes the slow LUN is not known, and one event is enough. */
 	if (!reported)
-		tell(first, timeout_ms);
+		warn_timeout_extended(first, timeout_ms);
 	/*
 	 * Update each session once, not once per map: an update scans all of its maps, possibly
 	 * thousands.
 	 */
-	follow_all(session->nexus.manager);
-	calm_down_later(session->nexus.manager);
+	update_all_timeouts(session->nexus.manager);
+	schedule_decay(session->nexus.manager);
 }
 
-void silence_on_proof(const struct session *session, struct map *map)
+void adaptive_timeout_on_drained(const struct session *session, struct map *map)
 {
 	if (map && map->silence.session_id == session->nexus.id && map->silence.again_ms == 0)
 		map->silence.again_ms = manager_now_ms(map->manager);
 }
 
-uint32_t silence_ms(const struct session *session, const struct plane_session_timers *timers)
+uint32_t adaptive_timeout_ms(const struct session *session, const struct plane_session_timers *timers)
 {
 	uint32_t most_ms = timers->path_timeout_ms;
 	const struct path *path;
@@ -122,7 +122,7 @@ uint32_t silence_ms(const struct session *session, const struct plane_session_ti
 	/* command-timeout is the upper limit, because a command that takes longer is aborted. */
 	list_for_each(path, &session->nexus.paths, node)
 		if (path->map)
-			most_ms = MAX_OF(most_ms, map_silence_ms(&path->map->silence,
+			most_ms = MAX_OF(most_ms, map_timeout_current_ms(&path->map->silence,
 								 timers->path_timeout_ms,
 								 timers->command_timeout_ms));
 	return most_ms;

@@ -23,12 +23,12 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 			  struct fault *fault)
 {
 	if (change->stored.hidden && count > 0)
-		return fault_because(fault, CAUSE_BAD_TARGET, -EINVAL,
+		return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
 				     "a hidden target has only options: its portals come from discovery");
 	if (change->stored.hidden)
 		return 0;
 	if (count == 0 || count > INSTANCE_PORTALS_MAX)
-		return fault_because(fault, CAUSE_BAD_TARGET, -EINVAL,
+		return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
 				     "a static target has 1 to %d portals, not %zu", INSTANCE_PORTALS_MAX,
 				     count);
 	for (size_t i = 0; i < count; i++) {
@@ -45,7 +45,7 @@ static int fill_addresses(struct target_change *change, const char *const *porta
 		}
 		for (size_t j = 0; j < i; j++)
 			if (iscsi_address_equal(&change->addresses[j], address))
-				return fault_because(fault, CAUSE_BAD_TARGET, -EINVAL,
+				return fault_set_cause(fault, CAUSE_BAD_TARGET, -EINVAL,
 						     "portal %.100s is given twice", portals[i]);
 	}
 	change->address_count = count;
@@ -71,8 +71,8 @@ static void apply(struct target_change *change)
 	instance->options = options;
 	instance->transient = change->transient;
 	instance->hidden = change->stored.hidden;
-	if (target_instance_spells(instance, change->spelling))
-		target_spell(target, change->spelling);
+	if (target_prefers_spelling(instance, change->spelling))
+		target_set_spelling(target, change->spelling);
 	instance->address_count = 0;
 	for (size_t i = 0; i < change->address_count; i++)
 		target_instance_add_address(instance, &change->addresses[i]);
@@ -96,7 +96,7 @@ static void on_added(void *owner, int code, const struct fault *fault)
 	free(change);
 }
 
-static int keep(struct target_change *change, struct fault *fault)
+static int store_static_target(struct target_change *change, struct fault *fault)
 {
 	size_t count = MAX_OF(change->address_count, (size_t)1);
 	cleanup(freep) struct store_change *puts = calloc(count + 1, sizeof(*puts));
@@ -133,21 +133,21 @@ static struct target_instance *static_instance(struct target *target)
 	return NULL;
 }
 
-static void amend(struct target_change *change, const struct manager_login_options *given)
+static void merge_existing(struct target_change *change, const struct manager_login_options *given)
 {
 	struct target *target = target_find(change->manager, change->stored.name);
 	const struct target_instance *instance = target ? static_instance(target) : NULL;
 
 	if (!instance || !instance->options)
 		return;
-	options_keep_unsaid(&change->stored.options, given, instance->options);
+	options_keep_omitted(&change->stored.options, given, instance->options);
 	/*
 	 * A stored target stays stored. Otherwise its old entry would reappear at the next start.
 	 */
 	change->transient = change->transient && instance->transient;
 }
 
-static bool is_there(const struct target_change *change)
+static bool is_unchanged(const struct target_change *change)
 {
 	struct target *target = target_find(change->manager, change->stored.name);
 	const struct target_instance *instance = target ? static_instance(target) : NULL;
@@ -182,9 +182,9 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 	if (code == 0)
 		code = options_from_login(manager, options, &change->stored.options, fault);
 	if (code == 0)
-		amend(change, options);
-	if (code == 0 && is_there(change))
-		return command_unneeded(manager, reply, change->stored.name, "it was added so already", fault);
+		merge_existing(change, options);
+	if (code == 0 && is_unchanged(change))
+		return command_reply_unchanged(manager, reply, change->stored.name, "it was added so already", fault);
 	if (code == 0)
 		code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
@@ -193,7 +193,7 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 		on_added(take(change), 0, NULL);
 		return 0;
 	}
-	code = keep(change, fault);
+	code = store_static_target(change, fault);
 	if (code < 0)
 		command_drop(change->command);
 	else
@@ -212,28 +212,28 @@ static void on_removed(void *owner, int code, const struct fault *fault)
 	} else if (instance) {
 		removed_note(change->manager, "target", target->name);
 		target_instance_free(instance);
-		target_tidy(target);
+		target_free_if_unused(target);
 	}
 	command_release(change->command);
 	free(change);
 }
 
 /* Replies to the removal of a target that has no static entry. */
-static int answer_removal(struct manager *manager, const char *name, const struct manager_reply *reply,
+static int reply_not_found(struct manager *manager, const char *name, const struct manager_reply *reply,
 			  struct fault *fault)
 {
-	struct removed_others others = { 0 };
+	struct removed_suggestions others = { 0 };
 	struct target *target = target_find(manager, name);
 
 	if (target && !target_is_hidden(target) && !removed_before(manager, "target", name))
-		return fault_because(fault, CAUSE_NO_TARGET, -ENOENT,
+		return fault_set_cause(fault, CAUSE_NO_TARGET, -ENOENT,
 				     "%s was found by discovery, not added by hand; remove its "
 				     "portal or iSNS server",
 				     name);
 	list_for_each(target, &manager->targets, node)
 		if (static_instance(target))
-			removed_offer(&others, target->name);
-	return removed_answer(manager, reply, "target", name, &others, CAUSE_NO_TARGET, fault);
+			removed_suggest(&others, target->name);
+	return removed_reply(manager, reply, "target", name, &others, CAUSE_NO_TARGET, fault);
 }
 
 int manager_target_remove(struct manager *manager, const char *target,
@@ -252,7 +252,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 		return code;
 	found = target_find(manager, change->stored.name);
 	if (!found || !static_instance(found))
-		return answer_removal(manager, change->stored.name, reply, fault);
+		return reply_not_found(manager, change->stored.name, reply, fault);
 	code = command_new(manager, reply, &change->command, fault);
 	if (code < 0)
 		return code;

@@ -23,7 +23,7 @@ static struct json_object *describe_portal(const struct portal *portal)
 	struct json_object *out = json_object_new_object();
 
 	put_text(out, "name", portal->name);
-	put_word(out, "state", manager_portal_state_name(portal->state));
+	put_enum(out, "state", manager_portal_state_name(portal->state));
 	put_text(out, "last_error", last_error(portal));
 	if (portal->discovered_us > 0)
 		put_number(out, "last_discovery_us", portal->discovered_us);
@@ -105,11 +105,11 @@ static void add_address(struct json_object *portals, const struct target_instanc
 	put_number(out, "tag", address->has_tag ? address->tag : 0);
 	put_text(out, "mechanism", instance->mechanism);
 	put_flag(out, "logged_in", logged_in);
-	put_text(out, "obstacle", address_obstacle(instance->target, address, logged_in));
+	put_text(out, "obstacle", address_unusable_reason(instance->target, address, logged_in));
 	json_object_array_add(portals, out);
 }
 
-static void put_ways(struct json_object *out, const struct target *target)
+static void put_portals(struct json_object *out, const struct target *target)
 {
 	struct json_object *portals = json_object_new_array();
 	struct json_object *mechanisms = json_object_new_array();
@@ -144,7 +144,7 @@ static struct json_object *describe_target(const struct target *target)
 
 	find_options(target, &options);
 	put_text(out, "name", target->name);
-	put_ways(out, target);
+	put_portals(out, target);
 	put_number(out, "sessions", target->session_count);
 	put_flag(out, "persistent", !list_empty(&target->login_records));
 	put_flag(out, "hidden", target_is_hidden(target));

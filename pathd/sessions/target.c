@@ -60,7 +60,7 @@ static enum rank rank_of(const struct portal *portal)
  * The target's own SendTargets response is the best source. An iSNS server may have converted the
  * name to lower case, so a lower-case name from it proves nothing.
  */
-bool target_instance_spells(const struct target_instance *instance, const char *spelling)
+bool target_prefers_spelling(const struct target_instance *instance, const char *spelling)
 {
 	const struct target *target = instance->target;
 	const struct target_instance *first = list_first(&target->instances, struct target_instance, node);
@@ -70,19 +70,19 @@ bool target_instance_spells(const struct target_instance *instance, const char *
 	return rank_of(instance->portal) == rank_of(first->portal);
 }
 
-static void take_spelling(struct target *target, const char *spelling)
+static void set_spelling(struct target *target, const char *spelling)
 {
 	free(target->spelling);
 	target->spelling = strcmp(spelling, target->name) == 0 ? NULL : strdup(spelling);
 }
 
-void target_spell(struct target *target, const char *spelling)
+void target_set_spelling(struct target *target, const char *spelling)
 {
 	struct store_change put = { .kind = STORE_PUT_SPELLING };
 
 	if (strcmp(spelling, target_spelling(target)) == 0)
 		return;
-	take_spelling(target, spelling);
+	set_spelling(target, spelling);
 	memcpy(put.spelling.target_name, target->name, sizeof(put.spelling.target_name));
 	snprintf(put.spelling.spelling, sizeof(put.spelling.spelling), "%s", spelling);
 	manager_store(target->manager, &put, 1, NULL, NULL, NULL);
@@ -94,7 +94,7 @@ void targets_load_spellings(struct manager *manager, const struct store_image *i
 		struct target *target = target_find(manager, image->spellings[i].target_name);
 
 		if (target)
-			take_spelling(target, image->spellings[i].spelling);
+			set_spelling(target, image->spellings[i].spelling);
 	}
 }
 
@@ -127,7 +127,7 @@ bool target_is_hidden(const struct target *target)
 	       list_empty(&target->login_records);
 }
 
-void target_tidy(struct target *target)
+void target_free_if_unused(struct target *target)
 {
 	if (list_empty(&target->instances) && target->session_count == 0 &&
 	    list_empty(&target->login_records))
@@ -182,9 +182,9 @@ struct target_instance *target_instance_get(struct target *target, struct portal
 }
 
 int target_instance_add_address(struct target_instance *instance,
-				const struct iscsi_address *told)
+				const struct iscsi_address *reported)
 {
-	struct iscsi_address address = *told;
+	struct iscsi_address address = *reported;
 	struct iscsi_address *grown;
 
 	if (instance->portal)
@@ -296,7 +296,7 @@ int targets_load(struct manager *manager, const struct store_image *image, struc
 			target_get(manager, image->chap_memory[i].target_name);
 
 		if (target)
-			target->proven_algorithm = image->chap_memory[i].algorithm;
+			target->best_chap_algorithm = image->chap_memory[i].algorithm;
 		else
 			code = -ENOMEM;
 	}

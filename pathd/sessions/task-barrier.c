@@ -6,15 +6,15 @@
 #include "pathd/log.h"
 #include "maps/task.h"
 
-#define PATIENCE_MS 600000 /* the data plane's maximum; the drain has its own time limit */
+#define BARRIER_TIMEOUT_MS 600000 /* the data plane's maximum; the drain has its own time limit */
 
-static struct proof_unit *unit_of(const struct task *task)
+static struct write_drain_lun *lun_of_task(const struct task *task)
 {
-	const struct proof *proof = task->owner;
+	const struct write_drain *drain = task->owner;
 
-	for (size_t i = 0; i < proof->count; i++)
-		if (proof->units[i].task == task)
-			return &proof->units[i];
+	for (size_t i = 0; i < drain->count; i++)
+		if (drain->units[i].task == task)
+			return &drain->units[i];
 	return NULL;
 }
 
@@ -22,7 +22,7 @@ static struct proof_unit *unit_of(const struct task *task)
  * Forwards a unit attention that the barrier received to the path, which may be removed as a
  * result.
  */
-static void tell_path(const struct plane_result *result, struct manager *manager, uint32_t path_id,
+static void forward_unit_attention(const struct plane_result *result, struct manager *manager, uint32_t path_id,
 		      uint32_t number)
 {
 	struct path *path = path_find(manager, path_id);
@@ -35,21 +35,21 @@ static void tell_path(const struct plane_result *result, struct manager *manager
 		path_on_rule(path, number, rule, false);
 }
 
-static void end_barrier(struct task *task, const struct fault *fault)
+static void finish_barrier(struct task *task, const struct fault *fault)
 {
-	struct proof *proof = task->owner;
-	struct proof_unit *unit = unit_of(task);
+	struct write_drain *drain = task->owner;
+	struct write_drain_lun *entry = lun_of_task(task);
 
-	unit->task = NULL;
+	entry->task = NULL;
 	if (fault)
-		proof_unit_barrier(proof, unit, false);
+		write_drain_set_barrier(drain, entry, false);
 	if (fault)
 		log_line(LOG_LEVEL_INFO, "session %u cannot tell whether lost writes are over: %s",
-			 proof->session_id, fault->text);
+			 drain->session_id, fault->text);
 	else
-		proof_unit_over(proof, unit, true);
+		write_drain_finish_lun(drain, entry, true);
 	task_free(task);
-	proof_check(proof);
+	write_drain_check_done(drain);
 }
 
 static void step(struct task *task, const struct dsm_probe_event *event)
@@ -58,20 +58,20 @@ static void step(struct task *task, const struct dsm_probe_event *event)
 	const struct dsm_probe_command *command = &barrier->command;
 	struct fault fault = { 0 };
 	const int action = dsm_barrier_handle(&task->room->barrier, event, &fault);
-	struct proof_unit *unit = unit_of(task);
+	struct write_drain_lun *entry = lun_of_task(task);
 
 	if (action == DSM_PROBE_SEND || action == DSM_PROBE_SLEEP)
-		proof_unit_barrier(task->owner, unit, action == DSM_PROBE_SEND);
+		write_drain_set_barrier(task->owner, entry, action == DSM_PROBE_SEND);
 	task->command.ordered = barrier->ordered;
 	if (action == DSM_PROBE_SEND)
-		task_execute(task, unit->lun, command->cdb, command->cdb_length,
-			     command->data_in_length, PATIENCE_MS);
+		task_execute(task, entry->lun, command->cdb, command->cdb_length,
+			     command->data_in_length, BARRIER_TIMEOUT_MS);
 	else if (action == DSM_PROBE_DONE)
-		end_barrier(task, NULL);
+		finish_barrier(task, NULL);
 	else if (action < 0)
-		end_barrier(task, &fault);
+		finish_barrier(task, &fault);
 	else if (action == DSM_PROBE_SLEEP && !task_sleep_until(task, barrier->series.wake_ms))
-		end_barrier(task, &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
+		finish_barrier(task, &(struct fault){ .code = -ENOMEM, .text = "no memory for a timer" });
 }
 
 static void tick(struct task *task)
@@ -87,7 +87,7 @@ static void tick(struct task *task)
 static void on_command(struct task *task, const struct plane_result *result)
 {
 	struct manager *manager = task->manager;
-	const uint32_t path_id = unit_of(task)->path_id;
+	const uint32_t path_id = lun_of_task(task)->path_id;
 	const uint32_t number = task->number;
 	struct dsm_probe_event event = {
 		.kind = DSM_PROBE_RESULT,
@@ -98,7 +98,7 @@ static void on_command(struct task *task, const struct plane_result *result)
 
 	task_read_outcome(result, &event.outcome);
 	step(task, &event);
-	tell_path(result, manager, path_id, number);
+	forward_unit_attention(result, manager, path_id, number);
 }
 
 static const struct task_ops barrier_ops = {
@@ -107,18 +107,18 @@ static const struct task_ops barrier_ops = {
 	.tick = tick,
 };
 
-void task_barrier(struct path *path, struct proof *proof, struct proof_unit *unit)
+void task_barrier(struct path *path, struct write_drain *drain, struct write_drain_lun *entry)
 {
 	const struct dsm_probe_event start = {
 		.kind = DSM_PROBE_START,
-		.now_ms = manager_now_ms(proof->manager),
+		.now_ms = manager_now_ms(drain->manager),
 	};
 	struct task *task = task_new(path->nexus, &barrier_ops);
 
 	if (!task)
 		return;
-	unit->task = task;
-	task->owner = proof;
+	entry->task = task;
+	task->owner = drain;
 	dsm_barrier_init(&task->room->barrier, path->dsm.unit.geometry.block_bytes);
 	step(task, &start);
 }

@@ -12,24 +12,24 @@
 #include "pathd/cause.h"
 #include "wish-steps.h"
 
-void wishes_tell_unknown(struct manager *manager, struct command *whole)
+void reconcile_report_unknown(struct manager *manager, struct command *whole)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
-	const struct wish_step *step;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct reconcile_step *step;
 	struct fault fault;
 
-	list_for_each(step, &manager->wish_steps, node)
+	list_for_each(step, &manager->config_steps, node)
 		if (step->whole == whole)
 			return;
-	for (size_t i = 0; whole && wishes && i < wishes->count; i++) {
-		const struct wish *wish = &wishes->all[i];
+	for (size_t i = 0; whole && config_objects && i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
 		const struct target *target =
-			wish->kind == WISH_LOGIN ? target_find(manager, wish->name) : NULL;
+			wish->kind == CONFIG_OBJECT_LOGIN ? target_find(manager, wish->name) : NULL;
 
-		if (wish->kind != WISH_LOGIN ||
+		if (wish->kind != CONFIG_OBJECT_LOGIN ||
 		    (target && (target_is_reported(target) || !list_empty(&target->sessions))))
 			continue;
-		fault_because(&fault, CAUSE_NO_TARGET, -ENOENT, "no portal has told of it, %s:%u", wish->file,
+		fault_set_cause(&fault, CAUSE_NO_TARGET, -ENOENT, "no portal has told of it, %s:%u", wish->file,
 			      wish->line);
 		command_part(whole, wish->name, NULL, &fault);
 	}
@@ -55,8 +55,8 @@ static bool is_logged_out(const struct login_record *record)
 	       target_address(record->target, &record->address);
 }
 
-static void visit_logged_out(const struct target *target, struct manager_unmet_login_view view,
-			     void (*visit)(void *owner, const struct manager_unmet_login_view *view),
+static void visit_logged_out(const struct target *target, struct manager_missing_login_view view,
+			     void (*visit)(void *owner, const struct manager_missing_login_view *view),
 			     void *owner)
 {
 	const struct login_record *record;
@@ -69,17 +69,17 @@ static void visit_logged_out(const struct target *target, struct manager_unmet_l
 		}
 }
 
-void manager_visit_unmet_logins(struct manager *manager,
-				void (*visit)(void *owner, const struct manager_unmet_login_view *view),
+void manager_visit_missing_logins(struct manager *manager,
+				void (*visit)(void *owner, const struct manager_missing_login_view *view),
 				void *owner)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
-	for (size_t i = 0; wishes && i < wishes->count; i++) {
-		const struct wish *wish = &wishes->all[i];
+	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
 		const struct target *target =
-			wish->kind == WISH_LOGIN ? target_find(manager, wish->name) : NULL;
-		const struct manager_unmet_login_view view = {
+			wish->kind == CONFIG_OBJECT_LOGIN ? target_find(manager, wish->name) : NULL;
+		const struct manager_missing_login_view view = {
 			.target = wish->name,
 			.file = wish->file,
 			.line = wish->line,
@@ -88,7 +88,7 @@ void manager_visit_unmet_logins(struct manager *manager,
 
 		if (target && !list_empty(&target->sessions))
 			visit_logged_out(target, view, visit, owner);
-		else if (wish->kind == WISH_LOGIN)
+		else if (wish->kind == CONFIG_OBJECT_LOGIN)
 			visit(owner, &view);
 	}
 }
@@ -98,12 +98,12 @@ void manager_visit_unmet_logins(struct manager *manager,
  * @login_id: record to log out, in which case logouts of other records do not conflict; 0: every
  *   step conflicts
  */
-static bool is_under_way(const struct manager *manager, const char *target_name, const char *portal,
+static bool has_pending_step(const struct manager *manager, const char *target_name, const char *portal,
 			 uint64_t login_id)
 {
-	const struct wish_step *step;
+	const struct reconcile_step *step;
 
-	list_for_each(step, &manager->wish_steps, node)
+	list_for_each(step, &manager->config_steps, node)
 		if (strcmp(step->target_name, target_name) == 0 && strcmp(step->portal, portal) == 0 &&
 		    (login_id == 0 || step->login_id == 0 || step->login_id == login_id))
 			return true;
@@ -117,7 +117,7 @@ static bool is_under_way(const struct manager *manager, const char *target_name,
  * counts all.
  */
 static size_t count_logins(struct manager *manager, const struct target *target,
-			   const struct iscsi_address *address, const struct wish *wish, const char *from)
+			   const struct iscsi_address *address, const struct config_object *wish, const char *from)
 {
 	const struct login_record *record;
 	const struct session *session;
@@ -126,18 +126,18 @@ static size_t count_logins(struct manager *manager, const struct target *target,
 	list_for_each(record, &target->login_records, of_target)
 		if (iscsi_address_equal(&record->address, address) &&
 		    strcmp(record->file, wish->file) == 0 &&
-		    (!from || login_ways_same(record->from, from)) &&
-		    wish_options_kept(manager, record->options, wish))
+		    (!from || login_interfaces_same(record->from, from)) &&
+		    reconcile_options_match(manager, record->options, wish))
 			list_for_each(session, &target->sessions, of_target)
 				count += session->login_id == record->id && session->nexus.wanted;
 	return count;
 }
 
-static void log_in(struct manager *manager, const struct wish *wish, const struct iscsi_address *address,
+static void log_in(struct manager *manager, const struct config_object *wish, const struct iscsi_address *address,
 		   struct command *whole)
 {
-	cleanup(wish_options_wipe) struct wish_options wished = { 0 };
-	struct wish_step *step = wish_step_new(manager, whole, "logged in");
+	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
+	struct reconcile_step *step = reconcile_step_new(manager, whole, "logged in");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	const char *portal;
@@ -148,15 +148,15 @@ static void log_in(struct manager *manager, const struct wish *wish, const struc
 	portal = iscsi_address_format(address, false, step->portal);
 	snprintf(step->target_name, sizeof(step->target_name), "%.*s", ISCSI_NAME_SIZE - 1, wish->name);
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name, portal);
-	reply = wish_step_reply(step);
-	code = wish_options_read(manager, wish, &wished, &fault);
+	reply = reconcile_step_reply(step);
+	code = reconcile_options_read(manager, wish, &declared, &fault);
 	if (code == 0)
-		code = manager_login(manager, step->target_name, &portal, 1, &wished.options, &reply, &fault);
-	wish_step_begun(step, code, &fault);
+		code = manager_login(manager, step->target_name, &portal, 1, &declared.options, &reply, &fault);
+	reconcile_step_started(step, code, &fault);
 }
 
 /* Adds the portals that the file lists as static addresses, so that they need no discovery. */
-static void know_portals(struct target *target, const struct wish_login *login)
+static void add_declared_portals(struct target *target, const struct config_object_login *login)
 {
 	struct target_instance *instance;
 
@@ -172,16 +172,16 @@ static void know_portals(struct target *target, const struct wish_login *login)
 }
 
 /* Targets report all their addresses, including some that this host cannot use. */
-static bool is_for_us(const struct target *target, const struct wish_login *login,
+static bool is_usable_portal(const struct target *target, const struct config_object_login *login,
 		      const struct iscsi_address *address)
 {
-	const char *from[LOGIN_WAYS_MAX];
-	const struct manager_login_options ways = wish_ways(login, from);
+	const char *from[LOGIN_INTERFACES_MAX];
+	const struct manager_login_options ways = reconcile_interfaces(login, from);
 
-	return login->portal_count > 0 || !address_obstacle(target, address, login_ways_named(&ways));
+	return login->portal_count > 0 || !address_unusable_reason(target, address, login_interfaces_explicit(&ways));
 }
 
-static bool is_named(const struct wish_login *login, const struct iscsi_address *address)
+static bool is_portal_selected(const struct config_object_login *login, const struct iscsi_address *address)
 {
 	for (size_t i = 0; i < login->portal_count; i++)
 		if (iscsi_address_equal(&login->portals[i], address))
@@ -189,23 +189,23 @@ static bool is_named(const struct wish_login *login, const struct iscsi_address 
 	return login->portal_count == 0;
 }
 
-static size_t wished_sessions(const struct wish *wish)
+static size_t declared_sessions(const struct config_object *wish)
 {
 	return wish->login.sessions > 0 ? wish->login.sessions : 1;
 }
 
 static bool has_logins(struct manager *manager, const struct target *target,
-		       const struct iscsi_address *address, const struct wish *wish)
+		       const struct iscsi_address *address, const struct config_object *wish)
 {
-	const char *from[LOGIN_WAYS_MAX];
-	const struct manager_login_options said = wish_ways(&wish->login, from);
-	struct login_ways ways;
+	const char *from[LOGIN_INTERFACES_MAX];
+	const struct manager_login_options requested = reconcile_interfaces(&wish->login, from);
+	struct login_interfaces ways;
 
-	if (said.from_count == 0)
-		return count_logins(manager, target, address, wish, NULL) >= wished_sessions(wish);
-	login_ways_find(target, address, &said, &ways);
+	if (requested.from_count == 0)
+		return count_logins(manager, target, address, wish, NULL) >= declared_sessions(wish);
+	login_interfaces_find(target, address, &requested, &ways);
 	for (size_t i = 0; i < ways.count; i++)
-		if (count_logins(manager, target, address, wish, ways.from[i]) < wished_sessions(wish))
+		if (count_logins(manager, target, address, wish, ways.from[i]) < declared_sessions(wish))
 			return false;
 	return true;
 }
@@ -214,7 +214,7 @@ static bool has_logins(struct manager *manager, const struct target *target,
  * The spelling in the file is used only for a new target, because an earlier source is more
  * reliable.
  */
-static struct target *wished_target(struct manager *manager, const struct wish *wish)
+static struct target *declared_target(struct manager *manager, const struct config_object *wish)
 {
 	struct target *target = target_find(manager, wish->name);
 
@@ -222,45 +222,45 @@ static struct target *wished_target(struct manager *manager, const struct wish *
 		return target;
 	target = target_get(manager, wish->name);
 	if (target)
-		target_spell(target, wish->login.spelling);
+		target_set_spelling(target, wish->login.spelling);
 	return target;
 }
 
-static void log_in_everywhere(struct manager *manager, const struct wish *wish, struct command *whole)
+static void log_in_all_portals(struct manager *manager, const struct config_object *wish, struct command *whole)
 {
-	struct target *target = wished_target(manager, wish);
+	struct target *target = declared_target(manager, wish);
 	const struct target_instance *instance;
 
-	if (!target || !wish_is_readable(wish))
+	if (!target || !reconcile_has_secrets(wish))
 		return;
-	know_portals(target, &wish->login);
+	add_declared_portals(target, &wish->login);
 	list_for_each(instance, &target->instances, node)
 		for (size_t i = 0; i < instance->address_count; i++) {
 			const struct iscsi_address *address = &instance->addresses[i];
 			char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
 			iscsi_address_format(address, false, portal);
-			if (target_address(target, address) == address && is_named(&wish->login, address) &&
-			    is_for_us(target, &wish->login, address) &&
-			    !is_under_way(manager, wish->name, portal, 0) &&
+			if (target_address(target, address) == address && is_portal_selected(&wish->login, address) &&
+			    is_usable_portal(target, &wish->login, address) &&
+			    !has_pending_step(manager, wish->name, portal, 0) &&
 			    !has_logins(manager, target, address, wish))
 				log_in(manager, wish, address, whole);
 		}
 }
 
-void wishes_log_in(struct manager *manager, struct command *whole)
+void reconcile_add_logins(struct manager *manager, struct command *whole)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
 
-	for (size_t i = 0; wishes && i < wishes->count; i++)
-		if (wishes->all[i].kind == WISH_LOGIN)
-			log_in_everywhere(manager, &wishes->all[i], whole);
+	for (size_t i = 0; config_objects && i < config_objects->count; i++)
+		if (config_objects->all[i].kind == CONFIG_OBJECT_LOGIN)
+			log_in_all_portals(manager, &config_objects->all[i], whole);
 }
 
 /* ---- logins that are no longer declared ---- */
 
 /* Returns how many declared records with the same portal and interface precede @record. */
-static size_t number_in_way(const struct login_record *record)
+static size_t index_on_interface(const struct login_record *record)
 {
 	const struct login_record *other;
 	size_t number = 0;
@@ -274,27 +274,27 @@ static size_t number_in_way(const struct login_record *record)
 	return number;
 }
 
-static bool is_wished(const struct manager *manager, const struct login_record *record)
+static bool is_declared(const struct manager *manager, const struct login_record *record)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
-	const struct wish *wish =
-		wishes ? wishes_find(wishes, WISH_LOGIN, record->target->name) : NULL;
-	const char *from[LOGIN_WAYS_MAX];
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct config_object *wish =
+		config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_LOGIN, record->target->name) : NULL;
+	const char *from[LOGIN_INTERFACES_MAX];
 	struct manager_login_options ways;
 
-	if (!wish || !is_named(&wish->login, &record->address) ||
-	    number_in_way(record) >= wished_sessions(wish))
+	if (!wish || !is_portal_selected(&wish->login, &record->address) ||
+	    index_on_interface(record) >= declared_sessions(wish))
 		return false;
-	ways = wish_ways(&wish->login, from);
+	ways = reconcile_interfaces(&wish->login, from);
 	/* an unbound login is bound later */
-	return !*record->from || login_ways_has(&ways, record->from);
+	return !*record->from || login_interfaces_include(&ways, record->from);
 }
 
 /*
  * Removes the addresses that add_declared_portals() added. An instance added by command has options
  * and is kept.
  */
-static void forget_portals(struct target *target)
+static void remove_declared_portals(struct target *target)
 {
 	struct target_instance *instance;
 	struct target_instance *after;
@@ -310,19 +310,19 @@ static void forget_portals(struct target *target)
  * Runs after the logout. The files may have been reloaded meanwhile, so check the record again.
  * Then start the logins to the same portal that had to wait.
  */
-static void forget_login(struct wish_step *step)
+static void delete_login(struct reconcile_step *step)
 {
 	struct login_record *record;
 
 	list_for_each(record, &step->manager->login_records, node)
 		if (record->id == step->login_id) {
-			if (!is_wished(step->manager, record)) {
-				forget_portals(record->target);
-				login_record_forget(step->manager, record);
+			if (!is_declared(step->manager, record)) {
+				remove_declared_portals(record->target);
+				login_record_delete(step->manager, record);
 			}
 			break;
 		}
-	wishes_log_in(step->manager, step->whole);
+	reconcile_add_logins(step->manager, step->whole);
 }
 
 /*
@@ -332,10 +332,10 @@ static void forget_login(struct wish_step *step)
 static void log_out(struct manager *manager, const struct login_record *record, struct command *whole)
 {
 	const struct session *session = session_of(record);
-	struct wish_step *step = wish_step_new(manager, whole,
+	struct reconcile_step *step = reconcile_step_new(manager, whole,
 					  session ? "logged out: no file says it any more"
 						  : "forgotten: no file says it any more");
-	struct manager_which which = { .has_session = true, .spares_users = true };
+	struct manager_session_selector which = { .has_session = true, .keep_used_paths = true };
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
@@ -345,23 +345,23 @@ static void log_out(struct manager *manager, const struct login_record *record, 
 	memcpy(step->target_name, record->target->name, sizeof(step->target_name));
 	snprintf(step->object, sizeof(step->object), "login %s at %s", step->target_name, step->portal);
 	step->login_id = record->id;
-	step->then = forget_login;
+	step->then = delete_login;
 	if (!session) {
-		wish_step_done(step, NULL);
+		reconcile_step_done(step, NULL);
 		return;
 	}
 	which.session_id = session->nexus.id;
-	reply = wish_step_reply(step);
-	wish_step_begun(step, manager_logout(manager, &which, false, &reply, &fault), &fault);
+	reply = reconcile_step_reply(step);
+	reconcile_step_started(step, manager_logout(manager, &which, false, &reply, &fault), &fault);
 }
 
 /* The users of maps are unknown until adoption and crash recovery have finished. */
-static bool knows_users(const struct manager *manager)
+static bool map_users_known(const struct manager *manager)
 {
-	return !manager->adoption.running && !proofs_hold_maps(manager);
+	return !manager->adoption.running && !crash_recovery_blocks_maps(manager);
 }
 
-void wishes_log_out(struct manager *manager, struct command *whole)
+void reconcile_remove_logins(struct manager *manager, struct command *whole)
 {
 	const struct login_record *record;
 	const struct login_record *after;
@@ -370,10 +370,10 @@ void wishes_log_out(struct manager *manager, struct command *whole)
 		char portal[ISCSI_ADDRESS_TEXT_SIZE];
 
 		iscsi_address_format(&record->address, false, portal);
-		if (!record->file[0] || is_wished(manager, record) ||
-		    is_under_way(manager, record->target->name, portal, record->id))
+		if (!record->file[0] || is_declared(manager, record) ||
+		    has_pending_step(manager, record->target->name, portal, record->id))
 			continue;
-		if (knows_users(manager))
+		if (map_users_known(manager))
 			log_out(manager, record, whole);
 		else
 			command_part(whole, record->target->name, NULL,

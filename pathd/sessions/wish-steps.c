@@ -9,9 +9,9 @@
 
 /* ---- steps ---- */
 
-struct wish_step *wish_step_new(struct manager *manager, struct command *whole, const char *detail)
+struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole, const char *detail)
 {
-	struct wish_step *step = calloc(1, sizeof(*step));
+	struct reconcile_step *step = calloc(1, sizeof(*step));
 
 	if (!step) {
 		command_fail(whole, &(struct fault){ .code = -ENOMEM,
@@ -21,95 +21,95 @@ struct wish_step *wish_step_new(struct manager *manager, struct command *whole, 
 	step->manager = manager;
 	step->whole = command_hold(whole);
 	step->detail = detail;
-	list_append(&manager->wish_steps, &step->node);
+	list_append(&manager->config_steps, &step->node);
 	return step;
 }
 
-void wish_step_free(struct wish_step *step)
+void reconcile_step_free(struct reconcile_step *step)
 {
 	list_remove(&step->node);
 	free(step);
 }
 
-void wishes_free_steps(struct manager *manager)
+void reconcile_free_steps(struct manager *manager)
 {
-	while (!list_empty(&manager->wish_steps))
-		wish_step_free(list_first(&manager->wish_steps, struct wish_step, node));
+	while (!list_empty(&manager->config_steps))
+		reconcile_step_free(list_first(&manager->config_steps, struct reconcile_step, node));
 }
 
-void wishes_go_on(struct manager *manager, struct command *whole, bool of_map)
+void reconcile_continue(struct manager *manager, struct command *whole, bool is_map_step)
 {
-	const struct wish_step *step;
-	struct wish_step *maps; /* placeholder step, pending until all map steps have started */
-	bool last = whole && !of_map && !manager->closing;
+	const struct reconcile_step *step;
+	struct reconcile_step *maps; /* placeholder step, pending until all map steps have started */
+	bool last = whole && !is_map_step && !manager->closing;
 
-	list_for_each(step, &manager->wish_steps, node)
-		last &= step->whole != whole || step->of_map;
-	maps = last ? wish_step_new(manager, whole, NULL) : NULL;
+	list_for_each(step, &manager->config_steps, node)
+		last &= step->whole != whole || step->is_map_step;
+	maps = last ? reconcile_step_new(manager, whole, NULL) : NULL;
 	if (last)
-		wishes_follow_maps(manager, whole);
+		reconcile_map_settings(manager, whole);
 	if (maps) {
-		wish_step_free(maps);
+		reconcile_step_free(maps);
 		command_release(whole);
 	}
-	wishes_tell_unknown(manager, whole);
+	reconcile_report_unknown(manager, whole);
 }
 
-void wish_step_done(void *owner, const struct fault *fault)
+void reconcile_step_done(void *owner, const struct fault *fault)
 {
-	struct wish_step *step = owner;
+	struct reconcile_step *step = owner;
 	struct manager *manager = step->manager;
 	struct command *whole = step->whole;
-	const bool of_map = step->of_map;
+	const bool is_map_step = step->is_map_step;
 
 	command_part(whole, step->object, fault ? NULL : step->detail, fault);
 	list_remove(&step->node); /* ->then must not see this step as pending */
 	if (step->then && (step->always || !fault))
 		step->then(step);
-	wish_step_free(step);
-	wishes_go_on(manager, whole, of_map);
+	reconcile_step_free(step);
+	reconcile_continue(manager, whole, is_map_step);
 	command_release(whole);
 }
 
-struct manager_reply wish_step_reply(struct wish_step *step)
+struct manager_reply reconcile_step_reply(struct reconcile_step *step)
 {
-	return (struct manager_reply){ .done = wish_step_done, .owner = step };
+	return (struct manager_reply){ .done = reconcile_step_done, .owner = step };
 }
 
-void wish_step_begun(struct wish_step *step, int code, const struct fault *fault)
+void reconcile_step_started(struct reconcile_step *step, int code, const struct fault *fault)
 {
 	if (code < 0)
-		wish_step_done(step, fault);
+		reconcile_step_done(step, fault);
 }
 
 /* ---- options ---- */
 
-struct manager_login_options wish_ways(const struct wish_login *login, const char *from[LOGIN_WAYS_MAX])
+struct manager_login_options reconcile_interfaces(const struct config_object_login *login, const char *from[LOGIN_INTERFACES_MAX])
 {
-	_Static_assert(WISH_FROM_MAX == LOGIN_WAYS_MAX, "a file says as many as a command");
+	_Static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX, "a file says as many as a command");
 	for (size_t i = 0; i < login->from_count; i++)
 		from[i] = login->from[i];
 	return (struct manager_login_options){ .from = from, .from_count = login->from_count };
 }
 
-void wish_options_wipe(struct wish_options *wished)
+void reconcile_options_wipe(struct reconcile_options *declared)
 {
-	secret_wipe(&wished->secret);
-	secret_wipe(&wished->target_secret);
+	secret_wipe(&declared->secret);
+	secret_wipe(&declared->target_secret);
 }
 
-static bool is_mutual(const struct wish_login *login)
+static bool is_mutual(const struct config_object_login *login)
 {
 	return login->target_user[0] || login->target_secret_file[0];
 }
 
-int wish_options_read(const struct manager *manager, const struct wish *wish,
-		      struct wish_options *out, struct fault *fault)
+int reconcile_options_read(const struct manager *manager, const struct config_object *wish,
+		      struct reconcile_options *out, struct fault *fault)
 {
 	const struct secret_key *key = manager->setup.secret_key;
-	const struct wish_login *login = &wish->login;
+	const struct config_object_login *login = &wish->login;
 
-	out->options = wish_ways(login, out->from);
+	out->options = reconcile_interfaces(login, out->from);
 	out->options.values = login->values;
 	out->options.sessions = login->sessions;
 	out->options.persistent = true;
@@ -129,14 +129,14 @@ int wish_options_read(const struct manager *manager, const struct wish *wish,
 	return secret_unseal(key, &login->target_secret, &out->target_secret, fault);
 }
 
-bool wish_options_kept(struct manager *manager, const struct store_options *options,
-		       const struct wish *wish)
+bool reconcile_options_match(struct manager *manager, const struct store_options *options,
+		       const struct config_object *wish)
 {
-	cleanup(wish_options_wipe) struct wish_options wished = { 0 };
-	struct store_options said;
+	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
+	struct store_options requested;
 
-	if (wish_options_read(manager, wish, &wished, NULL) < 0 ||
-	    options_from_login(manager, &wished.options, &said, NULL) < 0)
+	if (reconcile_options_read(manager, wish, &declared, NULL) < 0 ||
+	    options_from_login(manager, &declared.options, &requested, NULL) < 0)
 		return false;
 	/*
 	 * The default target secret may have been set or removed since the login. That does not
@@ -144,11 +144,11 @@ bool wish_options_kept(struct manager *manager, const struct store_options *opti
 	 */
 	if (!is_mutual(&wish->login) && !wish->login.one_way &&
 	    options->credentials.auth != STORE_AUTH_NONE)
-		said.credentials.auth = options->credentials.auth;
-	return options_unsaid(options, &said) == 0 && options_have(manager, options, &said);
+		requested.credentials.auth = options->credentials.auth;
+	return options_omitted(options, &requested) == 0 && options_contain(manager, options, &requested);
 }
 
-bool wish_is_readable(const struct wish *wish)
+bool reconcile_has_secrets(const struct config_object *wish)
 {
 	return !wish->login.secret_file[0] || wish->login.secret.length > 0;
 }

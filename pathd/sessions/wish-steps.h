@@ -9,8 +9,8 @@
 #include "pathd/state/wish.h"
 
 /** An internal command, issued for a reload or in the background. */
-struct wish_step {
-	struct list node; /* in manager->wish_steps */
+struct reconcile_step {
+	struct list node; /* in manager->config_steps */
 	struct manager *manager;
 	struct command *whole; /* the reload command that receives the result; NULL: none */
 	char target_name[ISCSI_NAME_SIZE]; /* target of a login or logout; otherwise "" */
@@ -18,61 +18,61 @@ struct wish_step {
 	uint64_t login_id; /* record that a logout deletes; 0: not a logout */
 	char object[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 16];
 	const char *detail; /* result text on success */
-	void (*then)(struct wish_step *step); /* called on success; or NULL */
+	void (*then)(struct reconcile_step *step); /* called on success; or NULL */
 	bool always;                          /* call ->then on failure too */
-	bool of_map;                          /* map steps run last, as logins may create maps */
+	bool is_map_step;                          /* map steps run last, as logins may create maps */
 };
 
 /**
  * Creates a step with the success text @detail. If out of memory, fails @whole and returns NULL.
  */
-struct wish_step *wish_step_new(struct manager *manager, struct command *whole, const char *detail);
-void wish_step_free(struct wish_step *step);
+struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole, const char *detail);
+void reconcile_step_free(struct reconcile_step *step);
 /** Returns the reply to pass to the step's command, which completes the step. */
-struct manager_reply wish_step_reply(struct wish_step *step);
+struct manager_reply reconcile_step_reply(struct reconcile_step *step);
 /**
  * Handles the return @code of the step's command: completes the step if the command could not
  * start.
  */
-void wish_step_begun(struct wish_step *step, int code, const struct fault *fault);
+void reconcile_step_started(struct reconcile_step *step, int code, const struct fault *fault);
 /** Completes and frees the step @owner. @fault is NULL on success. */
-void wish_step_done(void *owner, const struct fault *fault);
+void reconcile_step_done(void *owner, const struct fault *fault);
 /**
  * Continues the reload @whole after a step. Starts the map steps once, after the last portal or
  * login step, because logins may create maps.
  */
-void wishes_go_on(struct manager *manager, struct command *whole, bool of_map);
+void reconcile_continue(struct manager *manager, struct command *whole, bool is_map_step);
 
 /**
  * Declared login options in the form that a command uses. The secrets are in clear text until
  * reconcile_options_wipe().
  */
-struct wish_options {
+struct reconcile_options {
 	struct manager_login_options options;
-	const char *from[LOGIN_WAYS_MAX];
+	const char *from[LOGIN_INTERFACES_MAX];
 	struct secret secret;
 	struct secret target_secret;
 };
 
 /** Returns options that hold only the outgoing interfaces of @login. They point into @from. */
-struct manager_login_options wish_ways(const struct wish_login *login, const char *from[LOGIN_WAYS_MAX]);
-void wish_options_wipe(struct wish_options *wished);
-int wish_options_read(const struct manager *manager, const struct wish *wish, struct wish_options *out,
+struct manager_login_options reconcile_interfaces(const struct config_object_login *login, const char *from[LOGIN_INTERFACES_MAX]);
+void reconcile_options_wipe(struct reconcile_options *wished);
+int reconcile_options_read(const struct manager *manager, const struct config_object *wish, struct reconcile_options *out,
 		      struct fault *fault);
 /** Returns true if @options already match what the configuration file declares in @wish. */
-bool wish_options_kept(struct manager *manager, const struct store_options *options,
-		       const struct wish *wish);
+bool reconcile_options_match(struct manager *manager, const struct store_options *options,
+		       const struct config_object *wish);
 /** Returns true if @wish needs no secret, or its secret file was read successfully. */
-bool wish_is_readable(const struct wish *wish);
+bool reconcile_has_secrets(const struct config_object *wish);
 
 /* wish-logins.c */
 /** Logs out and deletes the logins that are no longer declared in any configuration file. */
-void wishes_log_out(struct manager *manager, struct command *whole);
+void reconcile_remove_logins(struct manager *manager, struct command *whole);
 /**
  * Reports declared logins to unknown targets, whose names may be mistyped. Does nothing while a
  * step of @whole is pending, because a discovery may still find the target.
  */
-void wishes_tell_unknown(struct manager *manager, struct command *whole);
+void reconcile_report_unknown(struct manager *manager, struct command *whole);
 
 /* wishes.c */
-void wishes_follow_maps(struct manager *manager, struct command *whole);
+void reconcile_map_settings(struct manager *manager, struct command *whole);

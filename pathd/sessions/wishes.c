@@ -16,71 +16,71 @@
 
 /* ---- portals and iSNS servers ---- */
 
-static void name_portal(struct wish_step *step, bool isns, const char *name)
+static void name_portal(struct reconcile_step *step, bool isns, const char *name)
 {
 	snprintf(step->object, sizeof(step->object), "%s %s", isns ? "isns" : "portal", name);
 }
 
-static void log_in_to_found(struct wish_step *step)
+static void log_in_after_discovery(struct reconcile_step *step)
 {
-	wishes_log_in(step->manager, step->whole);
+	reconcile_add_logins(step->manager, step->whole);
 }
 
 /*
  * Returns true if this reload is already adding @portal. Steps of other reloads are ignored,
  * because they may have different options.
  */
-static bool is_asked(const struct manager *manager, const struct command *whole, const char *portal)
+static bool is_being_added(const struct manager *manager, const struct command *whole, const char *portal)
 {
-	const struct wish_step *step;
+	const struct reconcile_step *step;
 
-	list_for_each(step, &manager->wish_steps, node)
-		if (step->whole == whole && step->then == log_in_to_found &&
+	list_for_each(step, &manager->config_steps, node)
+		if (step->whole == whole && step->then == log_in_after_discovery &&
 		    strcmp(strchr(step->object, ' ') + 1, portal) == 0)
 			return true;
 	return false;
 }
 
-static void add_portal(struct manager *manager, const struct wish *wish, struct command *whole)
+static void add_portal(struct manager *manager, const struct config_object *wish, struct command *whole)
 {
-	cleanup(wish_options_wipe) struct wish_options wished = { 0 };
-	struct wish_step *step = wish_step_new(manager, whole, "is asked for its targets");
+	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
+	struct reconcile_step *step = reconcile_step_new(manager, whole, "is asked for its targets");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	int code;
 
 	if (!step)
 		return;
-	name_portal(step, wish->kind == WISH_ISNS, wish->name);
-	step->then = log_in_to_found;
+	name_portal(step, wish->kind == CONFIG_OBJECT_ISNS, wish->name);
+	step->then = log_in_after_discovery;
 	step->always = true; /* an unresponsive portal must not block logins through others */
-	reply = wish_step_reply(step);
-	code = wish_options_read(manager, wish, &wished, &fault);
-	if (code == 0 && wish->kind == WISH_ISNS)
+	reply = reconcile_step_reply(step);
+	code = reconcile_options_read(manager, wish, &declared, &fault);
+	if (code == 0 && wish->kind == CONFIG_OBJECT_ISNS)
 		code = manager_isns_add(manager, wish->name, wish->file, false, &reply, &fault);
 	else if (code == 0)
-		code = manager_portal_add(manager, wish->name, &wished.options, &reply, &fault);
-	wish_step_begun(step, code, &fault);
+		code = manager_portal_add(manager, wish->name, &declared.options, &reply, &fault);
+	reconcile_step_started(step, code, &fault);
 }
 
 /* Adds or updates the declared portals. Returns true if any of them needed that. */
 static bool add_portals(struct manager *manager, struct command *whole)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	bool any = false;
 
-	for (size_t i = 0; wishes && i < wishes->count; i++) {
-		const struct wish *wish = &wishes->all[i];
+	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
 		const struct portal *portal;
 		struct iscsi_address address;
 
-		if ((wish->kind != WISH_PORTAL && wish->kind != WISH_ISNS) || !wish_is_readable(wish) ||
-		    is_asked(manager, whole, wish->name) || iscsi_address_parse(wish->name, &address, NULL) < 0)
+		if ((wish->kind != CONFIG_OBJECT_PORTAL && wish->kind != CONFIG_OBJECT_ISNS) || !reconcile_has_secrets(wish) ||
+		    is_being_added(manager, whole, wish->name) || iscsi_address_parse(wish->name, &address, NULL) < 0)
 			continue;
 		portal = portal_find(manager, &address);
 		if (!portal || strcmp(portal->file, wish->file) != 0 ||
 		    portal->options.has_auth != (wish->login.secret_file[0] != '\0') ||
-		    !wish_options_kept(manager, &portal->options, wish)) {
+		    !reconcile_options_match(manager, &portal->options, wish)) {
 			add_portal(manager, wish, whole);
 			any = true;
 		}
@@ -88,45 +88,45 @@ static bool add_portals(struct manager *manager, struct command *whole)
 	return any;
 }
 
-static void add_portals_again(struct wish_step *step)
+static void add_portals_again(struct reconcile_step *step)
 {
 	add_portals(step->manager, step->whole);
 }
 
-static void remove_unwished_portals(struct manager *manager, struct command *whole)
+static void remove_undeclared_portals(struct manager *manager, struct command *whole)
 {
-	const struct wishes *wishes = manager->setup.config->wishes;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
 	const struct portal *portal;
 	const struct portal *after;
 
 	list_for_each_safe(portal, after, &manager->portals, node) {
-		struct wish_step *step;
+		struct reconcile_step *step;
 		struct manager_reply reply;
 		struct fault fault = { 0 };
 
 		if (!portal->file[0] ||
-		    (wishes && wishes_find(wishes, portal->isns ? WISH_ISNS : WISH_PORTAL, portal->name)))
+		    (config_objects && config_objects_find(config_objects, portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL, portal->name)))
 			continue;
-		step = wish_step_new(manager, whole, "forgotten: no file says it any more");
+		step = reconcile_step_new(manager, whole, "forgotten: no file says it any more");
 		if (!step)
 			return;
 		name_portal(step, portal->isns != NULL, portal->name);
 		step->then = add_portals_again; /* the files may have been reloaded meanwhile */
-		reply = wish_step_reply(step);
-		wish_step_begun(step, portal_remove(portal, &reply, &fault), &fault);
+		reply = reconcile_step_reply(step);
+		reconcile_step_started(step, portal_remove(portal, &reply, &fault), &fault);
 	}
 }
 
 /* ---- maps ---- */
 
-static struct wish_step *map_step(struct manager *manager, const char *name, struct command *whole,
+static struct reconcile_step *map_step(struct manager *manager, const char *name, struct command *whole,
 				  const char *detail)
 {
-	struct wish_step *step = wish_step_new(manager, whole, detail);
+	struct reconcile_step *step = reconcile_step_new(manager, whole, detail);
 
 	if (!step)
 		return NULL;
-	step->of_map = true;
+	step->is_map_step = true;
 	snprintf(step->object, sizeof(step->object), "map %s", name);
 	return step;
 }
@@ -152,7 +152,7 @@ static bool waits_for_name(const struct manager *manager, const struct map_recor
 
 static void rename_maps(struct manager *manager, struct command *whole);
 
-static void rename_others(struct wish_step *step)
+static void rename_others(struct reconcile_step *step)
 {
 	rename_maps(step->manager, step->whole);
 }
@@ -160,15 +160,15 @@ static void rename_others(struct wish_step *step)
 static void rename_map(struct manager *manager, const struct map_record *record, const char *name,
 		       struct command *whole)
 {
-	struct wish_step *step = map_step(manager, record->stored.name, whole, "has another name");
+	struct reconcile_step *step = map_step(manager, record->stored.name, whole, "has another name");
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
 	if (!step)
 		return;
 	step->then = rename_others;
-	reply = wish_step_reply(step);
-	wish_step_begun(step, map_rename(record->map, name, &reply, &fault), &fault);
+	reply = reconcile_step_reply(step);
+	reconcile_step_started(step, map_rename(record->map, name, &reply, &fault), &fault);
 }
 
 /*
@@ -200,12 +200,12 @@ static void rename_maps(struct manager *manager, struct command *whole)
 
 static void exclude_map(struct manager *manager, const struct map_record *record, struct command *whole)
 {
-	struct wish_step *step = map_step(manager, record->stored.name, whole, "ended: it is not to be used");
-	const struct manager_reply reply = step ? wish_step_reply(step) : (struct manager_reply){ 0 };
+	struct reconcile_step *step = map_step(manager, record->stored.name, whole, "ended: it is not to be used");
+	const struct manager_reply reply = step ? reconcile_step_reply(step) : (struct manager_reply){ 0 };
 	struct fault fault = { 0 };
 
 	if (step)
-		wish_step_begun(step, manager_map_remove(manager, record->stored.name, false, &reply, &fault),
+		reconcile_step_started(step, manager_map_remove(manager, record->stored.name, false, &reply, &fault),
 			   &fault);
 }
 
@@ -213,7 +213,7 @@ static void exclude_map(struct manager *manager, const struct map_record *record
  * Map settings are already in effect. This reports the changes and starts the slow operations:
  * removal and renaming.
  */
-void wishes_follow_maps(struct manager *manager, struct command *whole)
+void reconcile_map_settings(struct manager *manager, struct command *whole)
 {
 	struct map_record *record;
 
@@ -221,9 +221,9 @@ void wishes_follow_maps(struct manager *manager, struct command *whole)
 		char object[PLANE_NAME_MAX + 8];
 
 		snprintf(object, sizeof(object), "map %s", record->stored.name);
-		if (record->rewished)
+		if (record->config_changed)
 			command_part(whole, object, "has other settings", NULL);
-		record->rewished = false;
+		record->config_changed = false;
 		if (!record->map)
 			continue;
 		if (map_record_excluded(record) && !record->map->hidden)
@@ -234,45 +234,45 @@ void wishes_follow_maps(struct manager *manager, struct command *whole)
 
 /* ---- startup and reload ---- */
 
-void wishes_start(struct manager *manager)
+void reconcile_at_startup(struct manager *manager)
 {
 	struct map_record *record;
 
 	list_for_each(record, &manager->map_records, node)
-		record->rewished = false; /* the settings at startup are not a change */
+		record->config_changed = false; /* the settings at startup are not a change */
 	add_portals(manager, NULL);
-	wishes_log_in(manager, NULL);
+	reconcile_add_logins(manager, NULL);
 }
 
-int manager_fulfil(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
+int manager_apply_config(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
 {
 	struct command *whole = NULL;
-	struct wish_step *all; /* placeholder step, pending until all other steps have started */
+	struct reconcile_step *all; /* placeholder step, pending until all other steps have started */
 	const int code = command_new(manager, reply, &whole, fault);
 
 	if (code < 0)
 		return code;
-	all = wish_step_new(manager, whole, NULL);
-	wishes_log_out(manager, whole);
-	remove_unwished_portals(manager, whole);
+	all = reconcile_step_new(manager, whole, NULL);
+	reconcile_remove_logins(manager, whole);
+	remove_undeclared_portals(manager, whole);
 	/*
 	 * Logins inherit options from their portal, so they wait until changed portals have been
 	 * updated.
 	 */
 	if (!add_portals(manager, whole))
-		wishes_log_in(manager, whole);
+		reconcile_add_logins(manager, whole);
 	if (all) {
-		wish_step_free(all);
+		reconcile_step_free(all);
 		command_release(whole);
 	}
-	wishes_go_on(manager, whole, false);
+	reconcile_continue(manager, whole, false);
 	command_release(whole);
 	return 0;
 }
 
-int wish_may_change(const char *file, const char *what, struct fault *fault)
+int reconcile_check_not_declared(const char *file, const char *what, struct fault *fault)
 {
 	if (!file[0])
 		return 0;
-	return fault_because(fault, CAUSE_SET_ELSEWHERE, -EPERM, "%s is set in %s", what, file);
+	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "%s is set in %s", what, file);
 }

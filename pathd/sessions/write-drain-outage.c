@@ -17,29 +17,29 @@
 
 #include "proof.h"
 
-_Static_assert(STORE_WWID_SIZE >= PLANE_NAME_MAX, "unit_map() writes to proof_unit.wwid");
+_Static_assert(STORE_WWID_SIZE >= PLANE_NAME_MAX, "lun_map() writes to write_drain_lun.wwid");
 
 /* After a crash, only the LUN number is known. A path of any session to the target identifies the map. */
-static struct map *map_at_lun(const struct proof *proof, const struct proof_unit *unit)
+static struct map *map_at_lun(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
 	struct session *session;
 
-	list_for_each(session, &proof->manager->sessions, node) {
-		const struct path *path = path_at(&session->nexus, unit->lun);
+	list_for_each(session, &drain->manager->sessions, node) {
+		const struct path *path = path_at(&session->nexus, entry->lun);
 
-		if (path && path->map && proof_unit_behind(proof, path))
+		if (path && path->map && crash_recovery_lun_of_path(drain, path))
 			return path->map;
 	}
 	return NULL;
 }
 
-struct map *drain_map(const struct proof *proof, const struct proof_unit *unit)
+struct map *drain_map(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
 	const struct map_record *record;
 
-	if (!unit->wwid[0])
-		return proof->recalled ? map_at_lun(proof, unit) : NULL;
-	record = map_record_find(proof->manager, unit->wwid);
+	if (!entry->wwid[0])
+		return drain->recalled ? map_at_lun(drain, entry) : NULL;
+	record = map_record_find(drain->manager, entry->wwid);
 	return record ? record->map : NULL;
 }
 
@@ -54,140 +54,140 @@ static bool has_usable_path(const struct map *map)
 	return map_usable(map, NULL) > 0 || (map->in_service > 0 && port_switch_is_automatic(map));
 }
 
-static bool target_has_usable_map(const struct proof *proof)
+static bool target_has_usable_map(const struct write_drain *drain)
 {
 	const struct map *map;
 
-	list_for_each(map, &proof->manager->maps, node)
-		if (map_record_knows(map->record, proof->row.target_name) && has_usable_path(map))
+	list_for_each(map, &drain->manager->maps, node)
+		if (map_record_has_target(map->record, drain->row.target_name) && has_usable_path(map))
 			return true;
 	return false;
 }
 
-static bool is_stalled_in_kernel(const struct proof *proof, const struct proof_unit *unit)
+static bool is_stalled_in_kernel(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
-	const struct manager *manager = proof->manager;
+	const struct manager *manager = drain->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
-	return ops->unit_stalled && ops->unit_stalled(manager->plane, proof->session_id, unit->lun);
+	return ops->unit_stalled && ops->unit_stalled(manager->plane, drain->session_id, entry->lun);
 }
 
 /* ---- the timeout ---- */
 
-bool drain_is_paused(const struct proof *proof, const struct proof_unit *unit)
+bool drain_is_paused(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
-	const struct session *session = proof->session;
+	const struct session *session = drain->session;
 	const struct map *map;
 
 	/*
 	 * A logout must not wait for the end of an outage. In the kernel data plane, a session that can
 	 * log in provides no paths until the drain completes or times out.
 	 */
-	if (!session || !session->nexus.wanted || proof->logged_in)
+	if (!session || !session->nexus.wanted || drain->logged_in)
 		return false;
-	if (!unit)
-		return !target_has_usable_map(proof);
-	map = drain_map(proof, unit);
+	if (!entry)
+		return !target_has_usable_map(drain);
+	map = drain_map(drain, entry);
 	if (map)
 		return !has_usable_path(map);
-	return proof->recalled ? session->nexus.number == 0 : is_stalled_in_kernel(proof, unit);
+	return drain->recalled ? session->nexus.number == 0 : is_stalled_in_kernel(drain, entry);
 }
 
 /* Otherwise an idle path appears usable for up to nop-interval, which is enough for the timeout. */
-void drain_check_paths(const struct proof *proof, const struct proof_unit *unit)
+void drain_check_paths(const struct write_drain *drain, const struct write_drain_lun *entry)
 {
-	struct map *map = drain_map(proof, unit);
+	struct map *map = drain_map(drain, entry);
 	struct path *path, *next;
 
 	if (map)
 		list_for_each_safe(path, next, &map->paths, in_map)
-			path_ask(path);
+			path_check_now(path);
 }
 
 /* After a long outage, the backoff and the connect timeout can each exceed reinstate-timeout. */
 void drain_reconnect(struct session *session)
 {
-	if (session->nexus.number != 0 || !session->nexus.wanted || proof_elsewhere_runs(session->proof) ||
-	    login_driver_is_heard(session->link.driver) ||
+	if (session->nexus.number != 0 || !session->nexus.wanted || write_drain_login_running(session->drain) ||
+	    login_driver_is_connected(session->link.driver) ||
 	    manager_now_ms(session->nexus.manager) < session->retry.not_before_ms)
 		return;
 	session_cancel_login(session);
-	session->retry.hurried = false;
+	session->retry.drain_deadline_passed = false;
 	session_connect(session, true);
 }
 
 /* ---- I/O that the kernel holds ---- */
 
 /* Returns true if the maps of all undrained LUNs are blocked, and none of them can send I/O. */
-static bool block_stalled_maps(struct proof *proof)
+static bool block_stalled_maps(struct write_drain *drain)
 {
 	bool all = true;
 
-	for (size_t i = 0; i < proof->count; i++) {
-		struct proof_unit *unit = &proof->units[i];
-		struct map *map = drain_map(proof, unit);
+	for (size_t i = 0; i < drain->count; i++) {
+		struct write_drain_lun *entry = &drain->units[i];
+		struct map *map = drain_map(drain, entry);
 
-		if (unit->over)
+		if (entry->over)
 			continue;
-		if (!unit->wwid[0] || (map && !unit->blocks_map && map_usable(map, NULL) > 0) ||
-		    !is_stalled_in_kernel(proof, unit)) {
+		if (!entry->wwid[0] || (map && !entry->blocks_map && map_usable(map, NULL) > 0) ||
+		    !is_stalled_in_kernel(drain, entry)) {
 			all = false;
-		} else if (!unit->blocks_map) {
-			unit->blocks_map = true;
+		} else if (!entry->blocks_map) {
+			entry->blocks_map = true;
 			map_touch(map);
 		}
 	}
 	return all;
 }
 
-void drain_release(struct proof *proof)
+void drain_release(struct write_drain *drain)
 {
-	const struct manager *manager = proof->manager;
+	const struct manager *manager = drain->manager;
 	const struct plane_ops *ops = manager->setup.plane_ops;
 
 	/* The kernel releases the I/O of all LUNs of a session together. */
-	if (!ops->unit_stalled || proof->released || !block_stalled_maps(proof))
+	if (!ops->unit_stalled || drain->released || !block_stalled_maps(drain))
 		return;
-	proof->released = true;
-	ops->session_proven(manager->plane, proof->session_id, proof->nexus, NULL);
+	drain->released = true;
+	ops->session_drained(manager->plane, drain->session_id, drain->nexus, NULL);
 }
 
 void drain_on_adoption(struct session *session)
 {
-	if (session->proof)
-		block_stalled_maps(session->proof);
+	if (session->drain)
+		block_stalled_maps(session->drain);
 }
 
-static const struct proof_unit *undrained_lun(const struct proof *proof, const struct map *map)
+static const struct write_drain_lun *undrained_lun(const struct write_drain *drain, const struct map *map)
 {
-	for (size_t i = 0; i < proof->count; i++)
-		if (!proof->units[i].over && strcmp(proof->units[i].wwid, map->record->stored.wwid) == 0)
-			return &proof->units[i];
+	for (size_t i = 0; i < drain->count; i++)
+		if (!drain->units[i].over && strcmp(drain->units[i].wwid, map->record->stored.wwid) == 0)
+			return &drain->units[i];
 	return NULL;
 }
 
 void drains_release_map(const struct map *map)
 {
-	struct proof *proof;
+	struct write_drain *drain;
 
-	list_for_each(proof, &map->manager->proofs, node) {
-		const struct proof_unit *unit = undrained_lun(proof, map);
+	list_for_each(drain, &map->manager->write_drains, node) {
+		const struct write_drain_lun *entry = undrained_lun(drain, map);
 
-		if (unit && !unit->blocks_map)
-			drain_release(proof);
+		if (entry && !entry->blocks_map)
+			drain_release(drain);
 	}
 }
 
 bool drains_block_map(const struct map *map)
 {
-	const struct proof *proof;
+	const struct write_drain *drain;
 
 	if (!map->manager->setup.plane_ops->unit_stalled)
 		return false;
-	list_for_each(proof, &map->manager->proofs, node) {
-		const struct proof_unit *unit = undrained_lun(proof, map);
+	list_for_each(drain, &map->manager->write_drains, node) {
+		const struct write_drain_lun *entry = undrained_lun(drain, map);
 
-		if (unit && unit->blocks_map)
+		if (entry && entry->blocks_map)
 			return true;
 	}
 	return false;

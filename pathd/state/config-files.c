@@ -66,7 +66,7 @@ static int read_text(const char *path, bool must_exist, struct config_file *out,
 	return 0;
 }
 
-static struct config_file *add_file(struct files *files, const char *folder, const char *name)
+static struct config_file *add_file(struct files *files, const char *dir, const char *name)
 {
 	struct config_file *grown = reallocarray(files->all, files->count + 1, sizeof(*grown));
 	struct config_file *file;
@@ -76,11 +76,11 @@ static struct config_file *add_file(struct files *files, const char *folder, con
 	files->all = grown;
 	file = &grown[files->count++];
 	*file = (struct config_file){ 0 };
-	snprintf(file->name, sizeof(file->name), "%s%s%s", folder, *folder ? "/" : "", name);
+	snprintf(file->name, sizeof(file->name), "%s%s%s", dir, *dir ? "/" : "", name);
 	return file;
 }
 
-static const char *last_part(const char *path)
+static const char *base_name(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
@@ -112,7 +112,7 @@ static int read_dropins(const char *directory, struct files *files, struct fault
 	if (count < 0)
 		return fault_set(fault, -errno, "cannot read %s: %s", directory, strerror(errno));
 	for (int i = 0; i < count; i++) {
-		struct config_file *file = add_file(files, last_part(directory), entries[i]->d_name);
+		struct config_file *file = add_file(files, base_name(directory), entries[i]->d_name);
 		struct fault own = { 0 };
 		char path[4096];
 
@@ -134,7 +134,7 @@ static int read_dropins(const char *directory, struct files *files, struct fault
 
 static int read_main(const char *path, bool must_exist, struct files *files, struct fault *fault)
 {
-	struct config_file *file = add_file(files, "", path ? last_part(path) : "");
+	struct config_file *file = add_file(files, "", path ? base_name(path) : "");
 
 	if (!file)
 		return fault_set(fault, -ENOMEM, "out of memory");
@@ -145,13 +145,13 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 		struct fault *fault)
 {
 	cleanup(drop_files) struct files files = { 0 };
-	size_t wrong;
+	size_t bad_index;
 	int code = read_main(path, must_exist, &files, fault);
 
 	if (code == 0 && dropin_dir)
 		code = read_dropins(dropin_dir, &files, fault);
 	if (code == 0)
-		code = config_load_files(files.all, files.count, out, &wrong, fault);
+		code = config_load_files(files.all, files.count, out, &bad_index, fault);
 	if (code < 0)
 		return code;
 	(*out)->files = take(files.all);
@@ -166,28 +166,28 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
  * Replace @file with its backup; on a second call, discard its text. Returns false if there was
  * nothing left to try.
  */
-static bool go_back(struct config_file *file, const char *kept_dir, bool *gone_back)
+static bool revert_to_backup(struct config_file *file, const char *backup_dir, bool *reverted)
 {
 	char path[4096];
 
-	if (*gone_back && !file->text)
+	if (*reverted && !file->text)
 		return false;
 	free(take(file->text));
-	if (!*gone_back) {
-		snprintf(path, sizeof(path), "%s/%s", kept_dir, last_part(file->name));
+	if (!*reverted) {
+		snprintf(path, sizeof(path), "%s/%s", backup_dir, base_name(file->name));
 		read_text(path, false, file, NULL);
 	}
-	*gone_back = true;
+	*reverted = true;
 	return true;
 }
 
-static bool fit_together(const struct files *files)
+static bool are_valid_together(const struct files *files)
 {
 	cleanup(config_freep) struct config *config = NULL;
-	struct fault unasked;
-	size_t wrong;
+	struct fault ignored;
+	size_t bad_index;
 
-	return config_load_files(files->all, files->count, &config, &wrong, &unasked) == 0;
+	return config_load_files(files->all, files->count, &config, &bad_index, &ignored) == 0;
 }
 
 /*
@@ -195,59 +195,59 @@ static bool fit_together(const struct files *files)
  * and their settings, such as enabling reservations, should stay in effect. Returns false if no
  * single file is enough.
  */
-static bool one_goes_back(struct files *files, const char *kept_dir, bool *gone_back)
+static bool revert_one_file(struct files *files, const char *backup_dir, bool *reverted)
 {
 	for (size_t i = files->count - 1; i > 0; i--) {
 		struct config_file now = files->all[i];
 
-		if (gone_back[i])
+		if (reverted[i])
 			continue;
 		files->all[i].text = NULL;
-		go_back(&files->all[i], kept_dir, &gone_back[i]);
-		if (fit_together(files)) {
+		revert_to_backup(&files->all[i], backup_dir, &reverted[i]);
+		if (are_valid_together(files)) {
 			free(now.text);
 			return true;
 		}
 		free(files->all[i].text);
 		files->all[i] = now;
-		gone_back[i] = false;
+		reverted[i] = false;
 	}
 	return false;
 }
 
-int config_load_kept(const char *path, bool must_exist, const char *dropin_dir, const char *kept_dir,
-		     struct config **out, struct fault *mistake, struct fault *fault)
+int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir, const char *backup_dir,
+		     struct config **out, struct fault *first_error, struct fault *fault)
 {
 	cleanup(drop_files) struct files files = { 0 };
-	cleanup(freep) bool *gone_back = NULL;
+	cleanup(freep) bool *reverted = NULL;
 	struct fault own = { 0 };
-	size_t wrong = 0;
+	size_t bad_index = 0;
 
-	*mistake = (struct fault){ 0 };
+	*first_error = (struct fault){ 0 };
 	if (read_main(path, must_exist, &files, fault) < 0)
 		return fault->code;
-	if (read_dropins(dropin_dir, &files, mistake) < 0 && files.count == 1)
-		return fault_set(fault, mistake->code, "%s", mistake->text);
-	gone_back = calloc(files.count, sizeof(*gone_back));
-	if (!gone_back)
+	if (read_dropins(dropin_dir, &files, first_error) < 0 && files.count == 1)
+		return fault_set(fault, first_error->code, "%s", first_error->text);
+	reverted = calloc(files.count, sizeof(*reverted));
+	if (!reverted)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	for (size_t i = 1; i < files.count; i++)
 		if (!files.all[i].text)
-			go_back(&files.all[i], kept_dir, &gone_back[i]);
-	while (config_load_files(files.all, files.count, out, &wrong, &own) < 0) {
+			revert_to_backup(&files.all[i], backup_dir, &reverted[i]);
+	while (config_load_files(files.all, files.count, out, &bad_index, &own) < 0) {
 		bool any = false;
 
-		if (mistake->code == 0)
-			*mistake = own;
-		if (wrong == files.count && one_goes_back(&files, kept_dir, gone_back))
+		if (first_error->code == 0)
+			*first_error = own;
+		if (bad_index == files.count && revert_one_file(&files, backup_dir, reverted))
 			continue;
 		/*
 		 * Revert the invalid file. If only the combination is invalid, revert all files to
 		 * the last valid set.
 		 */
 		for (size_t i = 1; i < files.count; i++)
-			if (i == wrong || (wrong == files.count && !gone_back[i]))
-				any |= go_back(&files.all[i], kept_dir, &gone_back[i]);
+			if (i == bad_index || (bad_index == files.count && !reverted[i]))
+				any |= revert_to_backup(&files.all[i], backup_dir, &reverted[i]);
 		if (!any) {
 			*fault = own;
 			return own.code;
@@ -258,31 +258,31 @@ int config_load_kept(const char *path, bool must_exist, const char *dropin_dir, 
 
 static bool has_text(const char *path, const struct config_file *file)
 {
-	struct config_file there = { 0 };
+	struct config_file existing = { 0 };
 	bool same;
 
-	read_text(path, false, &there, NULL);
-	same = there.text && there.length == file->length && memcmp(there.text, file->text, file->length) == 0;
-	free(there.text);
+	read_text(path, false, &existing, NULL);
+	same = existing.text && existing.length == file->length && memcmp(existing.text, file->text, file->length) == 0;
+	free(existing.text);
 	return same;
 }
 
 static int write_file(const char *path, const struct config_file *file, struct fault *fault)
 {
-	char fresh[4096 + 8];
+	char temp_path[4096 + 8];
 	int code;
 
 	if (has_text(path, file))
 		return 0;
-	snprintf(fresh, sizeof(fresh), "%s.next", path);
-	code = whole_file_write(AT_FDCWD, fresh, path, file->text, 0600);
+	snprintf(temp_path, sizeof(temp_path), "%s.next", path);
+	code = whole_file_write(AT_FDCWD, temp_path, path, file->text, 0600);
 	return code < 0 ? fault_set(fault, code, "cannot write %s: %s", path, strerror(-code)) : 0;
 }
 
-static bool is_among(const struct config *config, const char *name)
+static bool is_in_config(const struct config *config, const char *name)
 {
 	for (size_t i = 1; i < config->file_count; i++)
-		if (strcmp(last_part(config->files[i].name), name) == 0)
+		if (strcmp(base_name(config->files[i].name), name) == 0)
 			return true;
 	return false;
 }
@@ -291,34 +291,34 @@ static bool is_among(const struct config *config, const char *name)
  * Delete the backups of removed files, so that a new file with the same name cannot revive the old
  * settings.
  */
-static void remove_others(const struct config *config, const char *kept_dir)
+static void remove_stale_backups(const struct config *config, const char *backup_dir)
 {
 	struct dirent **entries = NULL;
-	const int count = scandir(kept_dir, &entries, is_config_file, NULL);
+	const int count = scandir(backup_dir, &entries, is_config_file, NULL);
 	char path[4096];
 
 	for (int i = 0; i < count; i++) {
-		snprintf(path, sizeof(path), "%s/%s", kept_dir, entries[i]->d_name);
-		if (!is_among(config, entries[i]->d_name))
+		snprintf(path, sizeof(path), "%s/%s", backup_dir, entries[i]->d_name);
+		if (!is_in_config(config, entries[i]->d_name))
 			unlink(path);
 		free(entries[i]);
 	}
 	free(entries);
 }
 
-int config_keep_files(struct config *config, const char *kept_dir, struct fault *fault)
+int config_backup_files(struct config *config, const char *backup_dir, struct fault *fault)
 {
 	char path[4096];
 	int code = 0;
 
-	if (config->file_count > 1 && mkdir(kept_dir, 0700) < 0 && errno != EEXIST)
-		code = fault_set(fault, -errno, "cannot make %s: %s", kept_dir, strerror(errno));
+	if (config->file_count > 1 && mkdir(backup_dir, 0700) < 0 && errno != EEXIST)
+		code = fault_set(fault, -errno, "cannot make %s: %s", backup_dir, strerror(errno));
 	for (size_t i = 1; i < config->file_count && code == 0; i++) {
-		snprintf(path, sizeof(path), "%s/%s", kept_dir, last_part(config->files[i].name));
+		snprintf(path, sizeof(path), "%s/%s", backup_dir, base_name(config->files[i].name));
 		if (config->files[i].text)
 			code = write_file(path, &config->files[i], fault);
 	}
-	remove_others(config, kept_dir);
+	remove_stale_backups(config, backup_dir);
 	config_drop_files(config);
 	return code;
 }

@@ -28,40 +28,40 @@ const struct config_map *config_map_for(const struct config *config, const char 
 }
 
 /* The properties of a LUN that claim patterns match. */
-struct claimed_unit {
+struct claim_candidate {
 	const char *vendor;
 	const char *product;
 	const char *transport;
 };
 
-static bool fits(const struct config_pattern *pattern, const struct claimed_unit *unit)
+static bool matches_pattern(const struct config_pattern *pattern, const struct claim_candidate *lun)
 {
-	return fnmatch(pattern->transport, unit->transport, 0) == 0 &&
-	       matches(pattern->vendor, pattern->product, unit->vendor, unit->product);
+	return fnmatch(pattern->transport, lun->transport, 0) == 0 &&
+	       matches(pattern->vendor, pattern->product, lun->vendor, lun->product);
 }
 
-static bool is_excluded(const struct config_claim *claim, const struct claimed_unit *unit)
+static bool is_excluded(const struct config_claim *claim, const struct claim_candidate *lun)
 {
 	for (size_t i = 0; i < claim->exclude_count; i++)
-		if (fits(&claim->exclude[i], unit))
+		if (matches_pattern(&claim->exclude[i], lun))
 			return true;
 	return false;
 }
 
 /* An include pattern that names a transport claims its LUNs even if they have only one path. */
-static enum config_verdict include(const struct config_claim *claim,
-				   const struct claimed_unit *unit)
+static enum config_claim_result include(const struct config_claim *claim,
+				   const struct claim_candidate *lun)
 {
-	enum config_verdict verdict =
-		claim->include_count == 0 ? CONFIG_TAKES_PAIRS : CONFIG_LEAVES;
+	enum config_claim_result result =
+		claim->include_count == 0 ? CONFIG_CLAIM_IF_MULTIPATH : CONFIG_CLAIM_NO;
 
 	for (size_t i = 0; i < claim->include_count; i++)
-		if (fits(&claim->include[i], unit)) {
+		if (matches_pattern(&claim->include[i], lun)) {
 			if (strcmp(claim->include[i].transport, "*") != 0)
-				return CONFIG_TAKES;
-			verdict = CONFIG_TAKES_PAIRS;
+				return CONFIG_CLAIM_YES;
+			result = CONFIG_CLAIM_IF_MULTIPATH;
 		}
-	return verdict;
+	return result;
 }
 
 /* If pathd coexists with multipathd, "auto" leaves the non-iSCSI disks to multipathd. */
@@ -93,55 +93,55 @@ static bool is_local(const char *transport)
 	return strcmp(transport, "ata") == 0 || strcmp(transport, "usb") == 0;
 }
 
-enum config_verdict config_claims(const struct config *config, const char *vendor,
+enum config_claim_result config_claims(const struct config *config, const char *vendor,
 				  const char *product, const char *transport)
 {
 	const struct config_claim *claim = &config->claim;
-	const struct claimed_unit unit = { vendor, product, transport };
+	const struct claim_candidate lun = { vendor, product, transport };
 	const bool is_iscsi = strcmp(transport, "iscsi") == 0;
-	enum config_verdict verdict;
+	enum config_claim_result result;
 
-	if (is_excluded(claim, &unit))
-		return CONFIG_LEAVES;
-	verdict = include(claim, &unit);
+	if (is_excluded(claim, &lun))
+		return CONFIG_CLAIM_NO;
+	result = include(claim, &lun);
 	switch (transports_of(config)) {
 	case CONFIG_TRANSPORTS_AUTO:
-		if (verdict != CONFIG_TAKES && is_local(transport))
-			return CONFIG_LEAVES;
+		if (result != CONFIG_CLAIM_YES && is_local(transport))
+			return CONFIG_CLAIM_NO;
 		break;
 	case CONFIG_TRANSPORTS_ISCSI:
-		if (verdict != CONFIG_TAKES && !is_iscsi)
-			return CONFIG_LEAVES;
+		if (result != CONFIG_CLAIM_YES && !is_iscsi)
+			return CONFIG_CLAIM_NO;
 		break;
 	case CONFIG_TRANSPORTS_NONE:
-		return CONFIG_LEAVES;
+		return CONFIG_CLAIM_NO;
 	}
-	return verdict == CONFIG_TAKES_PAIRS && is_iscsi ? CONFIG_TAKES : verdict;
+	return result == CONFIG_CLAIM_IF_MULTIPATH && is_iscsi ? CONFIG_CLAIM_YES : result;
 }
 
-static bool belongs_to(const struct config_storage *storage, const char *target)
+static bool belongs_to(const struct config_array *array, const char *target)
 {
 	char patterns[CONFIG_TEXT_MAX];
 	char *rest = patterns;
 	char *pattern;
 
-	memcpy(patterns, storage->targets, sizeof(patterns));
+	memcpy(patterns, array->targets, sizeof(patterns));
 	while ((pattern = strsep(&rest, " \t")))
 		if (fnmatch(pattern, target, FNM_CASEFOLD) == 0)
 			return true;
 	return false;
 }
 
-bool config_same_storage(const struct config *config, const char *target, const char *other)
+bool config_same_array(const struct config *config, const char *target, const char *other)
 {
-	for (size_t i = 0; i < config->claim.storage_count; i++)
-		if (belongs_to(&config->claim.storages[i], target) &&
-		    belongs_to(&config->claim.storages[i], other))
+	for (size_t i = 0; i < config->claim.same_array_count; i++)
+		if (belongs_to(&config->claim.same_arrays[i], target) &&
+		    belongs_to(&config->claim.same_arrays[i], other))
 			return true;
 	return false;
 }
 
-bool config_may_be_missing(const struct config *config, const char *name)
+bool config_optional_for_fence(const struct config *config, const char *name)
 {
 	for (size_t i = 0; i < config->reservation.missing_count; i++)
 		if (belongs_to(&config->reservation.missing[i], name))
@@ -208,18 +208,18 @@ static const char *plane_of(const struct option *option)
 	return option->marks & OPTION_KERNEL_ONLY ? "kernel" : NULL;
 }
 
-void config_idle(const struct config *config, const char *plane, char *text, size_t size)
+void config_ignored_options(const struct config *config, const char *plane, char *text, size_t size)
 {
-	cleanup(config_freep) struct config *usual = config_new();
+	cleanup(config_freep) struct config *defaults = config_new();
 	size_t length = 0;
 
 	text[0] = '\0';
-	for (size_t i = 0; usual && i < option_count && length < size; i++) {
+	for (size_t i = 0; defaults && i < option_count && length < size; i++) {
 		const struct option *option = &option_table[i];
 
 		if (!plane_of(option) || strcmp(plane_of(option), plane) == 0 ||
 		    memcmp((const char *)config + option->offset,
-			   (const char *)usual + option->offset, option->size) == 0)
+			   (const char *)defaults + option->offset, option->size) == 0)
 			continue;
 		length += (size_t)snprintf(text + length, size - length, "%s%s",
 					   length > 0 ? ", " : "", option->key);

@@ -31,7 +31,7 @@ struct device_value {
 };
 
 /** Parser state for one load. */
-struct reading {
+struct parser {
 	struct config *config;
 	struct device_value *values;
 	size_t value_count;
@@ -39,7 +39,7 @@ struct reading {
 	const char *name; /* file name for error messages */
 	const char *text; /* unparsed rest of the file */
 	unsigned int line;
-	bool in_wish; /* in a section that declares an object; see wish.h */
+	bool in_object; /* in a section that declares an object; see wish.h */
 	struct fault *fault; /* code < 0 stops parsing; only the first error is reported */
 };
 
@@ -61,9 +61,9 @@ void config_free(struct config *config)
 	if (!config)
 		return;
 	free(config->devices);
-	if (config->wishes)
-		wishes_free(config->wishes);
-	free(config->wishes);
+	if (config->config_objects)
+		config_objects_free(config->config_objects);
+	free(config->config_objects);
 	config_drop_files(config);
 	free(config);
 }
@@ -77,14 +77,14 @@ void config_freep(struct config **config)
  * Append the file name and line to the error. The message quotes the file, so control characters
  * are replaced to protect the terminal.
  */
-static int fail_here(struct reading *reading)
+static int fail_here(struct parser *parser)
 {
 	char text[FAULT_TEXT_MAX];
 
-	memcpy(text, reading->fault->text, sizeof(text));
+	memcpy(text, parser->fault->text, sizeof(text));
 	utf8_clean(text);
-	return fault_set(reading->fault, -EINVAL, "%.250s, %.50s:%u", text, reading->name,
-			 reading->line);
+	return fault_set(parser->fault, -EINVAL, "%.250s, %.50s:%u", text, parser->name,
+			 parser->line);
 }
 
 /* ---- sections ---- */
@@ -98,7 +98,7 @@ static bool known_section(const char *section)
 }
 
 /* Parse `device "VENDOR/PRODUCT"`. The quotes are optional. */
-static int parse_device(struct reading *reading, const char *section, struct config_device *out)
+static int parse_device(struct parser *parser, const char *section, struct config_device *out)
 {
 	const char *const whole = section;
 	char pattern[SECTION_MAX];
@@ -116,43 +116,43 @@ static int parse_device(struct reading *reading, const char *section, struct con
 	slash = strchr(pattern, '/');
 	if (!slash || slash == pattern || !slash[1] ||
 	    (size_t)(slash - pattern) >= sizeof(out->vendor))
-		return fault_set(reading->fault, -EINVAL,
+		return fault_set(parser->fault, -EINVAL,
 				 "[%s]: must be [device \"VENDOR/PRODUCT\"]", whole);
 	*slash = '\0';
-	*out = (struct config_device){ .line = reading->line };
+	*out = (struct config_device){ .line = parser->line };
 	strcpy(out->vendor, pattern);
 	snprintf(out->product, sizeof(out->product), "%s", slash + 1);
 	return 0;
 }
 
-static int add_device(struct reading *reading, const char *section)
+static int add_device(struct parser *parser, const char *section)
 {
-	struct config *config = reading->config;
+	struct config *config = parser->config;
 	struct config_device *grown;
 
 	if (config->device_count == DEVICES_MAX)
-		return fault_set(reading->fault, -EINVAL, "[%s]: more than %u device sections",
+		return fault_set(parser->fault, -EINVAL, "[%s]: more than %u device sections",
 				 section, DEVICES_MAX);
 	grown = reallocarray(config->devices, config->device_count + 1, sizeof(*grown));
 	if (!grown)
-		return fault_set(reading->fault, -ENOMEM, "out of memory");
+		return fault_set(parser->fault, -ENOMEM, "out of memory");
 	config->devices = grown;
-	if (parse_device(reading, section, &grown[config->device_count]) < 0)
-		return reading->fault->code;
+	if (parse_device(parser, section, &grown[config->device_count]) < 0)
+		return parser->fault->code;
 	config->device_count++;
 	return 0;
 }
 
-static int add_wish(struct reading *reading, const char *section)
+static int add_object(struct parser *parser, const char *section)
 {
-	struct config *config = reading->config;
+	struct config *config = parser->config;
 
-	reading->in_wish = true;
-	if (!config->wishes)
-		config->wishes = calloc(1, sizeof(*config->wishes));
-	if (!config->wishes)
-		return fault_set(reading->fault, -ENOMEM, "out of memory");
-	return wishes_add(config->wishes, section, reading->name, reading->line, reading->fault);
+	parser->in_object = true;
+	if (!config->config_objects)
+		config->config_objects = calloc(1, sizeof(*config->config_objects));
+	if (!config->config_objects)
+		return fault_set(parser->fault, -ENOMEM, "out of memory");
+	return config_objects_add(config->config_objects, section, parser->name, parser->line, parser->fault);
 }
 
 /* Return the length up to the closing bracket, skipping the brackets of an IPv6 address. */
@@ -169,28 +169,28 @@ static size_t section_length(const char *section)
  * Handle a section header. @line starts at the '['. Headers are handled here because inih only
  * reports a section together with a key, so it would hide empty sections.
  */
-static void on_section(struct reading *reading, const char *line)
+static void on_section(struct parser *parser, const char *line)
 {
-	char section[WISH_NAME_SIZE + 16];
-	const size_t room = wish_is_section(line + 1) ? sizeof(section) : SECTION_MAX;
+	char section[CONFIG_OBJECT_NAME_SIZE + 16];
+	const size_t max_size = config_object_is_section(line + 1) ? sizeof(section) : SECTION_MAX;
 	const size_t length = section_length(line + 1);
 	int result = 0;
 
-	reading->in_wish = false;
+	parser->in_object = false;
 	if (line[1 + length] != ']') {
-		result = fault_set(reading->fault, -EINVAL, "section without a closing bracket");
-	} else if (length >= room) {
-		result = fault_set(reading->fault, -EINVAL, "section name is longer than %zu bytes",
-				   room - 1);
+		result = fault_set(parser->fault, -EINVAL, "section without a closing bracket");
+	} else if (length >= max_size) {
+		result = fault_set(parser->fault, -EINVAL, "section name is longer than %zu bytes",
+				   max_size - 1);
 	} else {
 		memcpy(section, line + 1, length);
 		section[length] = '\0';
-		if (wish_is_section(section))
-			result = add_wish(reading, section);
+		if (config_object_is_section(section))
+			result = add_object(parser, section);
 		else if (strncmp(section, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0)
-			result = add_device(reading, section);
+			result = add_device(parser, section);
 		else if (!known_section(section))
-			result = fault_set(reading->fault, -EINVAL,
+			result = fault_set(parser->fault, -EINVAL,
 					   "[%s]: unknown section; there are daemon, initiator, "
 					   "session, chap, map, device \"VENDOR/PRODUCT\", claim, "
 					   "reservation, nbd, portal ADDRESS, isns ADDRESS, "
@@ -198,7 +198,7 @@ static void on_section(struct reading *reading, const char *line)
 					   section);
 	}
 	if (result < 0)
-		fail_here(reading);
+		fail_here(parser);
 }
 
 /* ---- lines ---- */
@@ -207,123 +207,123 @@ static void on_section(struct reading *reading, const char *line)
  * Skip leading white space and a byte order mark. inih would treat an indented line as a
  * continuation, which pathd.conf does not have.
  */
-static void skip_indentation(struct reading *reading)
+static void skip_indentation(struct parser *parser)
 {
 	static const char byte_order_mark[] = "\xef\xbb\xbf";
 
 	for (;;) {
-		while (*reading->text != '\n' && isspace((unsigned char)*reading->text))
-			reading->text++;
+		while (*parser->text != '\n' && isspace((unsigned char)*parser->text))
+			parser->text++;
 		/* Also skip it after spaces, or inih would find a section header that we missed. */
-		if (reading->line != 1 || strncmp(reading->text, byte_order_mark, 3) != 0)
+		if (parser->line != 1 || strncmp(parser->text, byte_order_mark, 3) != 0)
 			return;
-		reading->text += 3;
+		parser->text += 3;
 	}
 }
 
 static char *next_line(char *line, int size, void *stream)
 {
-	struct reading *reading = stream;
+	struct parser *parser = stream;
 	size_t length;
 
-	if (reading->fault->code < 0 || !*reading->text)
+	if (parser->fault->code < 0 || !*parser->text)
 		return NULL;
-	reading->line++;
-	skip_indentation(reading);
-	length = strcspn(reading->text, "\n");
+	parser->line++;
+	skip_indentation(parser);
+	length = strcspn(parser->text, "\n");
 	if (length + 2 > (size_t)size) {
-		fault_set(reading->fault, -EINVAL, "line is longer than %d bytes", size - 2);
-		fail_here(reading);
+		fault_set(parser->fault, -EINVAL, "line is longer than %d bytes", size - 2);
+		fail_here(parser);
 		return NULL;
 	}
-	memcpy(line, reading->text, length);
+	memcpy(line, parser->text, length);
 	line[length] = '\n';
 	line[length + 1] = '\0';
-	reading->text += length + (reading->text[length] == '\n');
+	parser->text += length + (parser->text[length] == '\n');
 	if (line[0] == '[')
-		on_section(reading, line);
-	return reading->fault->code < 0 ? NULL : line;
+		on_section(parser, line);
+	return parser->fault->code < 0 ? NULL : line;
 }
 
-static int unknown_key(struct reading *reading, const char *section, const char *shown,
+static int unknown_key(struct parser *parser, const char *section, const char *shown,
 		       const char *key)
 {
-	const char *near = option_near(section, key);
+	const char *near = option_suggest(section, key);
 
 	if (near)
-		return fault_set(reading->fault, -EINVAL,
+		return fault_set(parser->fault, -EINVAL,
 				 "%s: unknown option of [%s]; did you mean %s", key, shown, near);
-	return fault_set(reading->fault, -EINVAL,
+	return fault_set(parser->fault, -EINVAL,
 			 "%s: unknown option of [%s]; pathd --help-config shows them all", key, shown);
 }
 
 /* Validate the value now, while its line number is known. finish() applies it. */
-static int keep_device_value(struct reading *reading, const struct option *option,
+static int defer_device_value(struct parser *parser, const struct option *option,
 			     const char *value)
 {
 	struct config scratch = { 0 };
 	struct device_value *grown;
 
-	if (option_set(option, &scratch, value, reading->fault) < 0)
-		return reading->fault->code;
-	grown = reallocarray(reading->values, reading->value_count + 1, sizeof(*grown));
+	if (option_set(option, &scratch, value, parser->fault) < 0)
+		return parser->fault->code;
+	grown = reallocarray(parser->values, parser->value_count + 1, sizeof(*grown));
 	if (!grown)
-		return fault_set(reading->fault, -ENOMEM, "out of memory");
-	reading->values = grown;
-	grown[reading->value_count] = (struct device_value){
-		.device = reading->config->device_count - 1,
+		return fault_set(parser->fault, -ENOMEM, "out of memory");
+	parser->values = grown;
+	grown[parser->value_count] = (struct device_value){
+		.device = parser->config->device_count - 1,
 		.option = option,
 		.value = strdup(value),
 	};
-	if (!grown[reading->value_count].value)
-		return fault_set(reading->fault, -ENOMEM, "out of memory");
-	reading->value_count++;
+	if (!grown[parser->value_count].value)
+		return fault_set(parser->fault, -ENOMEM, "out of memory");
+	parser->value_count++;
 	return 0;
 }
 
 /* inih's value handler. Returns 0 on error, after which next_line() stops. */
 static int on_value(void *user, const char *section, const char *key, const char *value)
 {
-	struct reading *reading = user;
+	struct parser *parser = user;
 	const bool device = strncmp(section, DEVICE_PREFIX, strlen(DEVICE_PREFIX)) == 0;
 	const struct option *option = option_find(device ? "map" : section, key);
 	int result;
 
-	if (reading->fault->code < 0)
+	if (parser->fault->code < 0)
 		return 0;
 	if (!*section)
-		result = fault_set(reading->fault, -EINVAL, "%s: option before the first section",
+		result = fault_set(parser->fault, -EINVAL, "%s: option before the first section",
 				   key);
-	else if (reading->in_wish)
-		result = wishes_set(reading->config->wishes, key, value, reading->fault);
+	else if (parser->in_object)
+		result = config_objects_set(parser->config->config_objects, key, value, parser->fault);
 	else if (!option)
-		result = unknown_key(reading, device ? "map" : section, section, key);
+		result = unknown_key(parser, device ? "map" : section, section, key);
 	else if (device)
-		result = keep_device_value(reading, option, value);
+		result = defer_device_value(parser, option, value);
 	else
-		result = option_set(option, reading->config, value, reading->fault);
+		result = option_set(option, parser->config, value, parser->fault);
 	if (result < 0)
-		fail_here(reading);
+		fail_here(parser);
 	return result == 0;
 }
 
-static int read_text(struct reading *reading, const char *name, const char *text, size_t length)
+static int read_text(struct parser *parser, const char *name, const char *text, size_t length)
 {
 	int bad_line;
 
 	if (memchr(text, '\0', length))
-		return fault_set(reading->fault, -EINVAL, "%.50s: is not a text file", name);
-	reading->name = name;
-	reading->text = text;
-	reading->line = 0;
-	bad_line = ini_parse_stream(next_line, reading, on_value, reading);
-	if (reading->fault->code < 0)
-		return reading->fault->code;
+		return fault_set(parser->fault, -EINVAL, "%.50s: is not a text file", name);
+	parser->name = name;
+	parser->text = text;
+	parser->line = 0;
+	bad_line = ini_parse_stream(next_line, parser, on_value, parser);
+	if (parser->fault->code < 0)
+		return parser->fault->code;
 	if (bad_line == 0)
 		return 0;
-	reading->line = (unsigned int)bad_line;
-	fault_set(reading->fault, -EINVAL, "line is neither [section] nor option = value");
-	return fail_here(reading);
+	parser->line = (unsigned int)bad_line;
+	fault_set(parser->fault, -EINVAL, "line is neither [section] nor option = value");
+	return fail_here(parser);
 }
 
 /* ---- after the last file ---- */
@@ -346,67 +346,67 @@ static int check_relations(const struct config *config, struct fault *fault)
 	return 0;
 }
 
-static int finish(struct reading *reading)
+static int finish(struct parser *parser)
 {
-	struct config *config = reading->config;
+	struct config *config = parser->config;
 
 	for (size_t i = 0; i < config->device_count; i++)
 		config->devices[i].map = config->map;
-	for (size_t i = 0; i < reading->value_count; i++) {
-		const struct device_value *value = &reading->values[i];
+	for (size_t i = 0; i < parser->value_count; i++) {
+		const struct device_value *value = &parser->values[i];
 		struct config scratch = { .map = config->devices[value->device].map };
 
-		if (option_set(value->option, &scratch, value->value, reading->fault) < 0)
-			return reading->fault->code;
+		if (option_set(value->option, &scratch, value->value, parser->fault) < 0)
+			return parser->fault->code;
 		config->devices[value->device].map = scratch.map;
 	}
-	if (config->wishes && wishes_check(config->wishes, reading->fault) < 0)
-		return reading->fault->code;
-	return check_relations(config, reading->fault);
+	if (config->config_objects && config_objects_check(config->config_objects, parser->fault) < 0)
+		return parser->fault->code;
+	return check_relations(config, parser->fault);
 }
 
-static int reading_start(struct reading *reading, struct fault *fault)
+static int parser_init(struct parser *parser, struct fault *fault)
 {
-	*reading = (struct reading){ .config = config_new(), .fault = fault };
-	if (!reading->config)
+	*parser = (struct parser){ .config = config_new(), .fault = fault };
+	if (!parser->config)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	fault->code = 0;
 	return 0;
 }
 
-static void reading_end(struct reading *reading)
+static void parser_cleanup(struct parser *parser)
 {
-	for (size_t i = 0; i < reading->value_count; i++)
-		free(reading->values[i].value);
-	free(reading->values);
-	config_free(reading->config);
+	for (size_t i = 0; i < parser->value_count; i++)
+		free(parser->values[i].value);
+	free(parser->values);
+	config_free(parser->config);
 }
 
-int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *wrong,
+int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *bad_index,
 		      struct fault *fault)
 {
-	cleanup(reading_end) struct reading reading = { 0 };
-	struct fault unasked;
+	cleanup(parser_cleanup) struct parser parser = { 0 };
+	struct fault ignored;
 
-	if (reading_start(&reading, fault ? fault : &unasked) < 0)
-		return reading.fault->code;
-	for (*wrong = 0; *wrong < count; ++*wrong) {
-		const struct config_file *file = &files[*wrong];
+	if (parser_init(&parser, fault ? fault : &ignored) < 0)
+		return parser.fault->code;
+	for (*bad_index = 0; *bad_index < count; ++*bad_index) {
+		const struct config_file *file = &files[*bad_index];
 
-		if (file->text && read_text(&reading, file->name, file->text, file->length) < 0)
-			return reading.fault->code;
+		if (file->text && read_text(&parser, file->name, file->text, file->length) < 0)
+			return parser.fault->code;
 	}
-	if (finish(&reading) < 0)
-		return reading.fault->code;
-	*out = take(reading.config);
+	if (finish(&parser) < 0)
+		return parser.fault->code;
+	*out = take(parser.config);
 	return 0;
 }
 
 int config_load_text(const char *name, const char *text, struct config **out, struct fault *fault)
 {
 	struct config_file file = { .text = (char *)text, .length = strlen(text) };
-	size_t wrong;
+	size_t bad_index;
 
 	snprintf(file.name, sizeof(file.name), "%s", name);
-	return config_load_files(&file, 1, out, &wrong, fault);
+	return config_load_files(&file, 1, out, &bad_index, fault);
 }

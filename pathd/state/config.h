@@ -18,12 +18,12 @@
 #include "pathd/policy.h"
 
 struct fault;
-struct wishes;
+struct config_objects;
 
 #define CONFIG_PATH_MAX 108 /* run or state directory; must leave space for a socket name */
 #define CONFIG_TEXT_MAX 256
 #define CONFIG_PATTERNS_MAX 64 /* limit for include and for exclude patterns */
-#define CONFIG_STORAGES_MAX 32
+#define CONFIG_ARRAYS_MAX 32
 
 enum config_plane {
 	CONFIG_PLANE_AUTO,
@@ -57,7 +57,7 @@ struct config_daemon {
 	char run_dir[CONFIG_PATH_MAX];
 	char state_dir[CONFIG_PATH_MAX];
 	char control_group[64]; /* its members may use the control socket */
-	bool others_read;       /* any user may query, but not change, the state */
+	bool unprivileged_status;       /* any user may query, but not change, the state */
 };
 
 /** [initiator] */
@@ -89,7 +89,7 @@ struct config_session {
 	uint32_t coalesce_us;
 	bool lun_reset; /* after a failed abort, reset the LUN before dropping the connection */
 	/* a LUN change reported on one session applies to all sessions of that target */
-	bool ask_all_units;
+	bool revalidate_all_sessions;
 };
 
 /** [chap] */
@@ -128,7 +128,7 @@ enum config_protection {
 /** Which targets may add paths to a map. */
 enum config_join {
 	CONFIG_JOIN_AUTHENTICATED, /* those that authenticate like the map's other targets */
-	CONFIG_JOIN_PROVEN, /* in addition, a new target must be verified to export the same LUN */
+	CONFIG_JOIN_VERIFIED, /* in addition, a new target must be verified to export the same LUN */
 	CONFIG_JOIN_ANY,
 };
 
@@ -183,7 +183,7 @@ enum config_transports {
 };
 
 /** The targets of one array, as a space-separated list of fnmatch(3) patterns. */
-struct config_storage {
+struct config_array {
 	char targets[CONFIG_TEXT_MAX];
 };
 
@@ -196,10 +196,10 @@ struct config_claim {
 	size_t include_count;
 	struct config_pattern exclude[CONFIG_PATTERNS_MAX];
 	size_t exclude_count;
-	struct config_storage storages[CONFIG_STORAGES_MAX];
-	size_t storage_count;
+	struct config_array same_arrays[CONFIG_ARRAYS_MAX];
+	size_t same_array_count;
 	enum config_transports transports;
-	bool management_units; /* also create maps for array management LUNs */
+	bool management_luns; /* also create maps for array management LUNs */
 };
 
 /** Source of the cluster ID and node ID if the configuration does not set them. */
@@ -222,7 +222,7 @@ struct config_reservation {
 	enum dsm_reservation_abort abort;
 	char arbiter[CONFIG_TEXT_MAX]; /* WWID of the LUN that is fenced first; "": none */
 	/* targets or WWIDs that a fence may skip while they are unavailable */
-	struct config_storage missing[CONFIG_STORAGES_MAX];
+	struct config_array missing[CONFIG_ARRAYS_MAX];
 	size_t missing_count;
 	uint32_t check_interval_ms;  /* 1000 .. 60000 */
 	uint32_t command_timeout_ms; /* 1000 .. 600000 */
@@ -260,7 +260,7 @@ struct config {
 	struct config_nbd nbd;
 	struct config_device *devices; /* in file order; the last match wins */
 	size_t device_count;
-	struct wishes *wishes; /* declared objects, see wish.h; NULL: none */
+	struct config_objects *config_objects; /* declared objects, see wish.h; NULL: none */
 	/* The source files, pathd.conf first. Freed by config_backup_files(). */
 	struct config_file *files;
 	size_t file_count;
@@ -291,8 +291,8 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
  * For startup, which such a file must not prevent. An invalid file is replaced by its backup from
  * the last valid configuration, or is ignored if it has no backup.
  */
-int config_load_kept(const char *path, bool must_exist, const char *dropin_dir, const char *kept_dir,
-		     struct config **out, struct fault *mistake, struct fault *fault);
+int config_load_fallback(const char *path, bool must_exist, const char *dropin_dir, const char *backup_dir,
+		     struct config **out, struct fault *first_error, struct fault *fault);
 
 /**
  * config_backup_files - copy the conf.d/ files of a valid configuration to @backup_dir.
@@ -300,7 +300,7 @@ int config_load_kept(const char *path, bool must_exist, const char *dropin_dir, 
  * Writes only files that have changed, and frees @config->files. Blocks. Returns 0, or a negative
  * errno in @fault.
  */
-int config_keep_files(struct config *config, const char *kept_dir, struct fault *fault);
+int config_backup_files(struct config *config, const char *backup_dir, struct fault *fault);
 void config_drop_files(struct config *config);
 
 /**
@@ -308,7 +308,7 @@ void config_drop_files(struct config *config);
  * @bad_index: on error, the index of the invalid file, or @count if only their combination is
  *   invalid
  */
-int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *wrong,
+int config_load_files(const struct config_file *files, size_t count, struct config **out, size_t *bad_index,
 		      struct fault *fault);
 
 /** config_load_text - parse one file from memory. @name is used in error messages. */
@@ -339,27 +339,27 @@ void config_visit_changes(const struct config *old, const struct config *new,
 const struct config_map *config_map_for(const struct config *config, const char *vendor,
 					const char *product);
 
-enum config_verdict {
-	CONFIG_LEAVES,      /* do not create a map */
-	CONFIG_TAKES_PAIRS, /* create a map if the LUN has a second path or had a map before */
-	CONFIG_TAKES,       /* create a map */
+enum config_claim_result {
+	CONFIG_CLAIM_NO,      /* do not create a map */
+	CONFIG_CLAIM_IF_MULTIPATH, /* create a map if the LUN has a second path or had a map before */
+	CONFIG_CLAIM_YES,       /* create a map */
 };
 
 /** config_claims_others - return whether LUNs of non-iSCSI transports can get maps. */
 bool config_claims_others(const struct config *config);
 
 /** config_claims - decide whether a LUN gets a map. @transport is "iscsi", "fc", … */
-enum config_verdict config_claims(const struct config *config, const char *vendor,
+enum config_claim_result config_claims(const struct config *config, const char *vendor,
 				  const char *product, const char *transport);
 
 /** config_same_array - return whether same-storage lists both targets as one array. */
-bool config_same_storage(const struct config *config, const char *target, const char *other);
+bool config_same_array(const struct config *config, const char *target, const char *other);
 
 /**
  * config_optional_for_fence - return whether may-be-missing matches @name.
  * @name: a target name or a map's WWID
  */
-bool config_may_be_missing(const struct config *config, const char *name);
+bool config_optional_for_fence(const struct config *config, const char *name);
 
 /** Description of one option, for help output and tests. */
 struct config_option_info {
@@ -380,7 +380,7 @@ bool config_option_at(size_t index, struct config_option_info *out);
  *
  * Writes a list such as "coalesce, rr-min-io" to @text. Allocates temporary memory.
  */
-void config_idle(const struct config *config, const char *plane, char *text, size_t size);
+void config_ignored_options(const struct config *config, const char *plane, char *text, size_t size);
 
 /** config_print_help - print all options as a commented file, for `pathd --help-config`. */
 void config_print_help(FILE *out);

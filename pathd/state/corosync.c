@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 
-int corosync_ids(const struct corosync_facts *facts, uint64_t *cluster_id, uint16_t *node_id,
+int corosync_ids(const struct corosync_values *facts, uint64_t *cluster_id, uint16_t *node_id,
 		 struct fault *fault)
 {
 	const char *name = facts->cluster_uuid && *facts->cluster_uuid ? facts->cluster_uuid
@@ -84,7 +84,7 @@ int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fau
 	cleanup(freep) char *name = read_text(handle, "totem.cluster_name");
 
 	return corosync_ids(
-		&(struct corosync_facts){
+		&(struct corosync_values){
 			.node_id = read_node_id(handle),
 			.cluster_uuid = uuid,
 			.cluster_name = name,

@@ -10,7 +10,7 @@
 struct fault;
 
 /** Values read from corosync. The strings may be NULL. */
-struct corosync_facts {
+struct corosync_values {
 	uint32_t node_id;         /* 0: unknown */
 	const char *cluster_uuid; /* written by newer tools; survives a cluster rename */
 	const char *cluster_name;
@@ -25,7 +25,7 @@ struct corosync_facts {
  *
  * Returns 0, or -ERANGE or -ENODATA in @fault. Never blocks.
  */
-int corosync_ids(const struct corosync_facts *facts, uint64_t *cluster_id, uint16_t *node_id,
+int corosync_ids(const struct corosync_values *facts, uint64_t *cluster_id, uint16_t *node_id,
 		 struct fault *fault);
 
 /**

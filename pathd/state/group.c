@@ -15,9 +15,9 @@
 #define ENTRY_BYTES_MAX (16 << 20) /* our limit: a group entry with all its members */
 
 /* Owned by the pool job, because its thread may still be blocked when the daemon exits. */
-struct question {
+struct lookup {
 	struct pool_job job;
-	sem_t answered;
+	sem_t finished;
 	char name[GROUP_NAME_MAX];
 	int code;
 	uint32_t gid;
@@ -55,23 +55,23 @@ static int look_up(const char *name, uint32_t *gid)
 
 static void run(struct pool_job *job)
 {
-	struct question *question = container_of(job, struct question, job);
+	struct lookup *lookup = container_of(job, struct lookup, job);
 
-	question->code = look_up(question->name, &question->gid);
-	sem_post(&question->answered);
+	lookup->code = look_up(lookup->name, &lookup->gid);
+	sem_post(&lookup->finished);
 }
 
 static void on_done(struct pool_job *job)
 {
-	struct question *question = container_of(job, struct question, job);
+	struct lookup *lookup = container_of(job, struct lookup, job);
 
-	if (question->later && !job->cancelled)
-		question->later(question->owner, question->name, question->code, question->gid);
-	sem_destroy(&question->answered);
-	free(question);
+	if (lookup->later && !job->cancelled)
+		lookup->later(lookup->owner, lookup->name, lookup->code, lookup->gid);
+	sem_destroy(&lookup->finished);
+	free(lookup);
 }
 
-static bool await(struct question *question, uint32_t wait_ms)
+static bool await(struct lookup *lookup, uint32_t wait_ms)
 {
 	struct timespec until;
 	int result;
@@ -84,7 +84,7 @@ static bool await(struct question *question, uint32_t wait_ms)
 		until.tv_nsec -= 1000000000;
 	}
 	do
-		result = sem_clockwait(&question->answered, CLOCK_MONOTONIC, &until);
+		result = sem_clockwait(&lookup->finished, CLOCK_MONOTONIC, &until);
 	while (result < 0 && errno == EINTR);
 	return result == 0;
 }
@@ -92,19 +92,19 @@ static bool await(struct question *question, uint32_t wait_ms)
 int group_find(struct pool *pool, const char *name, uint32_t wait_ms, uint32_t *gid,
 	       group_found_fn later, void *owner)
 {
-	struct question *question = calloc(1, sizeof(*question));
+	struct lookup *lookup = calloc(1, sizeof(*lookup));
 
-	if (!question)
+	if (!lookup)
 		return -ENOMEM;
-	question->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_LANE_ANY };
-	question->owner = owner;
-	snprintf(question->name, sizeof(question->name), "%s", name);
-	sem_init(&question->answered, 0, 0);
-	pool_submit(pool, &question->job);
-	if (!await(question, wait_ms)) {
-		question->later = later;
+	lookup->job = (struct pool_job){ .run = run, .done = on_done, .lane = POOL_QUEUE_ANY };
+	lookup->owner = owner;
+	snprintf(lookup->name, sizeof(lookup->name), "%s", name);
+	sem_init(&lookup->finished, 0, 0);
+	pool_submit(pool, &lookup->job);
+	if (!await(lookup, wait_ms)) {
+		lookup->later = later;
 		return -EINPROGRESS;
 	}
-	*gid = question->gid;
-	return question->code;
+	*gid = lookup->gid;
+	return lookup->code;
 }

@@ -76,7 +76,7 @@ void hash_remove(struct hash *hash, struct hash_node *node)
 	hash->count--;
 }
 
-static struct hash_node *alike(struct hash_node *node, uint64_t key_hash)
+static struct hash_node *first_match(struct hash_node *node, uint64_t key_hash)
 {
 	while (node && node->hash != key_hash)
 		node = node->next;
@@ -85,12 +85,12 @@ static struct hash_node *alike(struct hash_node *node, uint64_t key_hash)
 
 struct hash_node *hash_first(const struct hash *hash, uint64_t key_hash)
 {
-	return alike(*bucket_of(hash, key_hash), key_hash);
+	return first_match(*bucket_of(hash, key_hash), key_hash);
 }
 
 struct hash_node *hash_next(const struct hash_node *node)
 {
-	return alike(node->next, node->hash);
+	return first_match(node->next, node->hash);
 }
 
 /*

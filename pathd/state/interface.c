@@ -37,20 +37,20 @@ int interface_check(const char *from, struct fault *fault)
 }
 
 /* Reject a member of a bond or bridge. It can send, but replies arrive on the master device. */
-static int refuse_part(const char *name, struct fault *fault)
+static int reject_member(const char *name, struct fault *fault)
 {
-	static const char *const marks[] = { "bonding_slave", "brport" };
+	static const char *const member_dirs[] = { "bonding_slave", "brport" };
 	char whole[256] = "";
 	char path[64];
 
 	for (size_t i = 0; i < 2; i++) {
-		snprintf(path, sizeof(path), "/sys/class/net/%s/%s", name, marks[i]);
+		snprintf(path, sizeof(path), "/sys/class/net/%s/%s", name, member_dirs[i]);
 		if (access(path, F_OK) < 0)
 			continue;
 		snprintf(path, sizeof(path), "/sys/class/net/%s/master", name);
 		if (readlink(path, whole, sizeof(whole) - 1) < 0)
 			return 0;
-		return fault_because(fault, CAUSE_PART_OF_INTERFACE, -ENOTUNIQ,
+		return fault_set_cause(fault, CAUSE_INTERFACE_IS_MEMBER, -ENOTUNIQ,
 				     "interface %s is a part of %s, which has the addresses", name,
 				     strrchr(whole, '/') ? strrchr(whole, '/') + 1 : whole);
 	}
@@ -66,7 +66,7 @@ static int find_owner(const char *from, const union resolve_address *address, ch
 	const int interface = fd < 0 ? 0 : route_owner(fd, &host);
 
 	if (interface == 0 || !if_indextoname((unsigned int)interface, name))
-		return fault_because(fault, CAUSE_NO_INTERFACE, -ENODEV,
+		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
 				     "no interface has the address %s", from);
 	return 0;
 }
@@ -81,8 +81,8 @@ static int find_named(const char *from, char name[IF_NAMESIZE], struct fault *fa
 		return 0;
 	}
 	fd = route_open();
-	if (fd < 0 || !if_indextoname((unsigned int)route_link(fd, from), name))
-		return fault_because(fault, CAUSE_NO_INTERFACE, -ENODEV, "interface %s is not there", from);
+	if (fd < 0 || !if_indextoname((unsigned int)route_find_altname(fd, from), name))
+		return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV, "interface %s is not there", from);
 	return 0;
 }
 
@@ -104,7 +104,7 @@ int interface_bind(int fd, const char *from, struct fault *fault)
 		return fault->code;
 	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, (socklen_t)strlen(name)) < 0) {
 		if (errno == ENODEV)
-			return fault_because(fault, CAUSE_NO_INTERFACE, -ENODEV,
+			return fault_set_cause(fault, CAUSE_NO_INTERFACE, -ENODEV,
 					     "interface %s is not there", name);
 		if (errno == EPERM)
 			return fault_set(fault, -EPERM,
@@ -114,7 +114,7 @@ int interface_bind(int fd, const char *from, struct fault *fault)
 				 strerror(errno));
 	}
 	/* Read the primary name back, because @from may have been an alternative name. */
-	return read_bound(fd, name) < 0 ? 0 : refuse_part(name, fault);
+	return read_bound(fd, name) < 0 ? 0 : reject_member(name, fault);
 }
 
 int interface_bound(int fd)
@@ -171,7 +171,7 @@ void interface_of(int fd, char name[IF_NAMESIZE])
 
 /* ---- on-link routes ---- */
 
-static bool covers(const uint8_t *net, unsigned int bits, const uint8_t *address)
+static bool prefix_matches(const uint8_t *net, unsigned int bits, const uint8_t *address)
 {
 	const unsigned int whole = bits / 8;
 
@@ -209,7 +209,7 @@ static bool on_link6(const char *line, const struct sockaddr_in6 *to, char name[
 	for (size_t i = 0; i < sizeof(net.s6_addr); i++)
 		if (sscanf(digits + 2 * i, "%2hhx", &net.s6_addr[i]) != 1)
 			return false;
-	return covers(net.s6_addr, bits, to->sin6_addr.s6_addr);
+	return prefix_matches(net.s6_addr, bits, to->sin6_addr.s6_addr);
 }
 
 bool interface_next(FILE *routes, const union resolve_address *to, char name[IF_NAMESIZE])

@@ -62,37 +62,37 @@ static int compare_isids(const void *a, const void *b)
 	return names ? names : memcmp(&first->isid, &second->isid, sizeof(first->isid));
 }
 
-static int number(struct isids *isids, struct slot *held)
+static int number(struct isids *isids, struct slot *entry)
 {
-	struct slot *const *first = tsearch(held, &isids->numbered, compare_numbered);
+	struct slot *const *first = tsearch(entry, &isids->numbered, compare_numbered);
 
 	if (!first)
 		return -ENOMEM;
-	held->number = *first == held ? ++isids->count : (*first)->number;
+	entry->number = *first == entry ? ++isids->count : (*first)->number;
 	return 0;
 }
 
-static int remember(struct isids *isids, const struct store_isid *stored, bool is_stored)
+static int add_slot(struct isids *isids, const struct store_isid *stored, bool is_stored)
 {
-	struct slot *held = calloc(1, sizeof(*held));
+	struct slot *entry = calloc(1, sizeof(*entry));
 
-	if (!held)
+	if (!entry)
 		return -ENOMEM;
-	held->slot = stored->slot;
-	held->isid = stored->isid;
-	held->stored = is_stored;
-	strcpy(held->target_name, stored->target_name);
-	strcpy(held->initiator_name, stored->initiator_name);
-	if (!tsearch(held, &isids->used, compare_isids)) {
-		free(held);
-		return -ENOMEM;
-	}
-	if (!tsearch(held, &isids->slots, compare_slots)) {
-		tdelete(held, &isids->used, compare_isids);
-		free(held);
+	entry->slot = stored->slot;
+	entry->isid = stored->isid;
+	entry->stored = is_stored;
+	strcpy(entry->target_name, stored->target_name);
+	strcpy(entry->initiator_name, stored->initiator_name);
+	if (!tsearch(entry, &isids->used, compare_isids)) {
+		free(entry);
 		return -ENOMEM;
 	}
-	return number(isids, held);
+	if (!tsearch(entry, &isids->slots, compare_slots)) {
+		tdelete(entry, &isids->used, compare_isids);
+		free(entry);
+		return -ENOMEM;
+	}
+	return number(isids, entry);
 }
 
 struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, size_t count)
@@ -103,7 +103,7 @@ struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, s
 		return NULL;
 	isids->host_random = host_random;
 	for (size_t i = 0; i < count; i++) {
-		if (remember(isids, &stored[i], true) < 0) {
+		if (add_slot(isids, &stored[i], true) < 0) {
 			isids_free(isids);
 			return NULL;
 		}
@@ -111,7 +111,7 @@ struct isids *isids_new(uint32_t host_random, const struct store_isid *stored, s
 	return isids;
 }
 
-static void keep(void *held)
+static void no_free(void *entry)
 {
 }
 
@@ -119,8 +119,8 @@ void isids_free(struct isids *isids)
 {
 	if (!isids)
 		return;
-	tdestroy(isids->used, keep);
-	tdestroy(isids->numbered, keep);
+	tdestroy(isids->used, no_free);
+	tdestroy(isids->numbered, no_free);
 	tdestroy(isids->slots, free);
 	free(isids);
 }
@@ -135,21 +135,21 @@ static int compare_targets(const void *a, const void *b)
 
 bool isids_has_target(const struct isids *isids, const char *target_name)
 {
-	struct slot wanted = { 0 };
+	struct slot key = { 0 };
 
-	snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", target_name);
-	return tfind(&wanted, &isids->slots, compare_targets) != NULL;
+	snprintf(key.target_name, sizeof(key.target_name), "%s", target_name);
+	return tfind(&key, &isids->slots, compare_targets) != NULL;
 }
 
 bool isids_find_slot(const struct isids *isids, const char *initiator_name, const char *target_name,
 		     const struct iscsi_isid *isid, uint16_t *slot)
 {
-	struct slot wanted = { .isid = *isid };
+	struct slot key = { .isid = *isid };
 	struct slot *const *found;
 
-	snprintf(wanted.initiator_name, sizeof(wanted.initiator_name), "%s", initiator_name);
-	snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", target_name);
-	found = tfind(&wanted, &isids->used, compare_isids);
+	snprintf(key.initiator_name, sizeof(key.initiator_name), "%s", initiator_name);
+	snprintf(key.target_name, sizeof(key.target_name), "%s", target_name);
+	found = tfind(&key, &isids->used, compare_isids);
 	if (found)
 		*slot = (*found)->slot;
 	return found != NULL;
@@ -157,21 +157,21 @@ bool isids_find_slot(const struct isids *isids, const char *initiator_name, cons
 
 uint32_t isids_number(const struct isids *isids, const char *target_name, uint16_t slot)
 {
-	struct slot wanted = { .slot = slot };
+	struct slot key = { .slot = slot };
 	struct slot *const *found;
 
-	snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", target_name);
-	found = tfind(&wanted, &isids->numbered, compare_numbered);
+	snprintf(key.target_name, sizeof(key.target_name), "%s", target_name);
+	found = tfind(&key, &isids->numbered, compare_numbered);
 	return found ? (*found)->number : isids->count + 1;
 }
 
 bool isids_renumber(struct isids *isids, const struct store_session_number *given)
 {
-	struct slot wanted = { .slot = given->slot };
+	struct slot key = { .slot = given->slot };
 	struct slot *const *found;
 
-	strcpy(wanted.target_name, given->target_name);
-	found = tfind(&wanted, &isids->numbered, compare_numbered);
+	strcpy(key.target_name, given->target_name);
+	found = tfind(&key, &isids->numbered, compare_numbered);
 	if (!found || (*found)->number == given->number)
 		return false;
 	(*found)->number = given->number;
@@ -181,15 +181,15 @@ bool isids_renumber(struct isids *isids, const struct store_session_number *give
 int isids_choose(struct isids *isids, const char *initiator_name, const char *target_name,
 		 uint16_t slot, struct store_isid *out, bool *is_new)
 {
-	struct slot wanted = { .slot = slot };
+	struct slot key = { .slot = slot };
 	struct store_isid chosen = { .slot = slot };
 	struct slot *const *found;
 
-	snprintf(wanted.initiator_name, sizeof(wanted.initiator_name), "%s", initiator_name);
-	snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", target_name);
-	strcpy(chosen.initiator_name, wanted.initiator_name);
-	strcpy(chosen.target_name, wanted.target_name);
-	found = tfind(&wanted, &isids->slots, compare_slots);
+	snprintf(key.initiator_name, sizeof(key.initiator_name), "%s", initiator_name);
+	snprintf(key.target_name, sizeof(key.target_name), "%s", target_name);
+	strcpy(chosen.initiator_name, key.initiator_name);
+	strcpy(chosen.target_name, key.target_name);
+	found = tfind(&key, &isids->slots, compare_slots);
 	if (found) {
 		chosen.isid = (*found)->isid;
 		*out = chosen;
@@ -200,11 +200,11 @@ int isids_choose(struct isids *isids, const char *initiator_name, const char *ta
 	 * Prefer the slot number as the qualifier. Try the following ones if that ISID is in use.
 	 */
 	for (uint32_t i = 0; i < QUALIFIERS; i++) {
-		wanted.isid = iscsi_isid_make(isids->host_random, (uint16_t)(slot + i));
-		if (tfind(&wanted, &isids->used, compare_isids))
+		key.isid = iscsi_isid_make(isids->host_random, (uint16_t)(slot + i));
+		if (tfind(&key, &isids->used, compare_isids))
 			continue;
-		chosen.isid = wanted.isid;
-		if (remember(isids, &chosen, false) < 0)
+		chosen.isid = key.isid;
+		if (add_slot(isids, &chosen, false) < 0)
 			return -ENOMEM;
 		*out = chosen;
 		*is_new = true;
@@ -213,32 +213,32 @@ int isids_choose(struct isids *isids, const char *initiator_name, const char *ta
 	return -ENOSPC;
 }
 
-int isids_keep(struct isids *isids, const struct store_isid *kept, bool *is_new)
+int isids_adopt(struct isids *isids, const struct store_isid *kept, bool *is_new)
 {
-	struct slot wanted = { .slot = kept->slot, .isid = kept->isid };
+	struct slot key = { .slot = kept->slot, .isid = kept->isid };
 	struct slot *const *found;
 
-	strcpy(wanted.target_name, kept->target_name);
-	strcpy(wanted.initiator_name, kept->initiator_name);
-	found = tfind(&wanted, &isids->slots, compare_slots);
+	strcpy(key.target_name, kept->target_name);
+	strcpy(key.initiator_name, kept->initiator_name);
+	found = tfind(&key, &isids->slots, compare_slots);
 	if (found) {
 		*is_new = !(*found)->stored;
 		return iscsi_isid_equal(&(*found)->isid, &kept->isid) ? 0 : -EEXIST;
 	}
-	if (tfind(&wanted, &isids->used, compare_isids))
+	if (tfind(&key, &isids->used, compare_isids))
 		return -EEXIST;
 	*is_new = true;
-	return remember(isids, kept, false);
+	return add_slot(isids, kept, false);
 }
 
 void isids_stored(struct isids *isids, const struct store_isid *stored)
 {
-	struct slot wanted = { .slot = stored->slot };
+	struct slot key = { .slot = stored->slot };
 	struct slot *const *found;
 
-	strcpy(wanted.initiator_name, stored->initiator_name);
-	strcpy(wanted.target_name, stored->target_name);
-	found = tfind(&wanted, &isids->slots, compare_slots);
+	strcpy(key.initiator_name, stored->initiator_name);
+	strcpy(key.target_name, stored->target_name);
+	found = tfind(&key, &isids->slots, compare_slots);
 	if (found)
 		(*found)->stored = true;
 }

@@ -11,8 +11,8 @@
 struct known_host {
 	struct list node;
 	union resolve_address address; /* all zeroes: never reached */
-	union resolve_address answer[RESOLVE_ADDRESSES_MAX];
-	size_t answer_count;
+	union resolve_address resolved[RESOLVE_ADDRESSES_MAX];
+	size_t resolved_count;
 	char name[];
 };
 
@@ -22,7 +22,7 @@ void known_hosts_init(struct known_hosts *known)
 	known->count = 0;
 }
 
-static void forget(struct known_hosts *known, struct known_host *host)
+static void remove_host(struct known_hosts *known, struct known_host *host)
 {
 	list_remove(&host->node);
 	free(host);
@@ -32,7 +32,7 @@ static void forget(struct known_hosts *known, struct known_host *host)
 void known_hosts_clear(struct known_hosts *known)
 {
 	while (!list_empty(&known->hosts))
-		forget(known, list_first(&known->hosts, struct known_host, node));
+		remove_host(known, list_first(&known->hosts, struct known_host, node));
 }
 
 static struct known_host *find(const struct known_hosts *known, const char *name)
@@ -54,13 +54,13 @@ static struct known_host *add(struct known_hosts *known, const char *name)
 	list_init(&host->node);
 	strcpy(host->name, name);
 	if (known->count == HOSTS_MAX)
-		forget(known, list_entry(known->hosts.prev, struct known_host, node));
+		remove_host(known, list_entry(known->hosts.prev, struct known_host, node));
 	known->count++;
 	return host;
 }
 
 /* Find or add the entry and mark it as most recently used. NULL: out of memory. */
-static struct known_host *use(struct known_hosts *known, const char *name)
+static struct known_host *touch_host(struct known_hosts *known, const char *name)
 {
 	struct known_host *host = find(known, name);
 
@@ -85,7 +85,7 @@ static union resolve_address with_port(union resolve_address address, uint16_t p
 void known_hosts_put(struct known_hosts *known, const char *name,
 		     const union resolve_address *address)
 {
-	struct known_host *host = use(known, name);
+	struct known_host *host = touch_host(known, name);
 
 	if (host)
 		host->address = *address;
@@ -102,24 +102,24 @@ bool known_hosts_get(const struct known_hosts *known, const char *name, uint16_t
 	return true;
 }
 
-void known_hosts_put_answer(struct known_hosts *known, const char *name,
+void known_hosts_put_resolved(struct known_hosts *known, const char *name,
 			    const union resolve_address *addresses, size_t count)
 {
-	struct known_host *host = use(known, name);
+	struct known_host *host = touch_host(known, name);
 
 	if (!host)
 		return;
-	memcpy(host->answer, addresses, count * sizeof(addresses[0]));
-	host->answer_count = count;
+	memcpy(host->resolved, addresses, count * sizeof(addresses[0]));
+	host->resolved_count = count;
 }
 
-size_t known_hosts_get_answer(const struct known_hosts *known, const char *name, uint16_t port,
+size_t known_hosts_get_resolved(const struct known_hosts *known, const char *name, uint16_t port,
 			      union resolve_address out[RESOLVE_ADDRESSES_MAX])
 {
 	const struct known_host *host = find(known, name);
-	const size_t count = host ? host->answer_count : 0;
+	const size_t count = host ? host->resolved_count : 0;
 
 	for (size_t i = 0; i < count; i++)
-		out[i] = with_port(host->answer[i], port);
+		out[i] = with_port(host->resolved[i], port);
 	return count;
 }

@@ -29,7 +29,7 @@ void known_hosts_put(struct known_hosts *known, const char *host,
  * known_hosts_put_resolved - record the resolver's @addresses for @host.
  * @count: 1 .. RESOLVE_ADDRESSES_MAX
  */
-void known_hosts_put_answer(struct known_hosts *known, const char *host,
+void known_hosts_put_resolved(struct known_hosts *known, const char *host,
 			    const union resolve_address *addresses, size_t count);
 
 /**
@@ -37,7 +37,7 @@ void known_hosts_put_answer(struct known_hosts *known, const char *host,
  *
  * Returns the number of addresses, or 0 if none is cached.
  */
-size_t known_hosts_get_answer(const struct known_hosts *known, const char *host, uint16_t port,
+size_t known_hosts_get_resolved(const struct known_hosts *known, const char *host, uint16_t port,
 			      union resolve_address out[RESOLVE_ADDRESSES_MAX]);
 
 /**

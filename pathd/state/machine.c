@@ -111,7 +111,7 @@ bool machine_read_boot(char *text, size_t size)
 	return known;
 }
 
-int machine_draw(const struct machine *machine, uint32_t *out)
+int machine_isid_random(const struct machine *machine, uint32_t *out)
 {
 	uint8_t random[3];
 

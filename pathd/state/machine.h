@@ -35,7 +35,7 @@ bool machine_read_boot(char *text, size_t size);
  * If ->host is known, the bits are derived from it, so they survive the loss of the state
  * directory. Otherwise they are random. Returns 0 or a negative errno.
  */
-int machine_draw(const struct machine *machine, uint32_t *out);
+int machine_isid_random(const struct machine *machine, uint32_t *out);
 
 /**
  * machine_differs - return whether @a and @b are different hosts.

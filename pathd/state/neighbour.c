@@ -14,7 +14,7 @@ struct neighbour {
 	int interface;
 };
 
-static struct route_message about(unsigned short type, unsigned short flags,
+static struct route_message neighbour_request(unsigned short type, unsigned short flags,
 				  const struct route *route)
 {
 	struct route_message message = {
@@ -43,12 +43,12 @@ static void run(struct pool_job *job)
 
 	if (fd < 0 || !route_find(fd, &to, neighbour->interface, &route))
 		return;
-	message = about(RTM_GETNEIGH, 0, &route);
-	if (route_talk(fd, &message) < 0 || message.header.nlmsg_type != RTM_NEWNEIGH ||
+	message = neighbour_request(RTM_GETNEIGH, 0, &route);
+	if (route_transact(fd, &message) < 0 || message.header.nlmsg_type != RTM_NEWNEIGH ||
 	    message.body.neighbour.ndm_state != NUD_INCOMPLETE)
 		return;
-	message = about(RTM_DELNEIGH, NLM_F_ACK, &route);
-	(void)route_talk(fd, &message); /* on failure, the kernel retries within a second */
+	message = neighbour_request(RTM_DELNEIGH, NLM_F_ACK, &route);
+	(void)route_transact(fd, &message); /* on failure, the kernel retries within a second */
 }
 
 static void on_done(struct pool_job *job)
@@ -56,7 +56,7 @@ static void on_done(struct pool_job *job)
 	free(container_of(job, struct neighbour, job));
 }
 
-void neighbour_ask_anew(struct pool *pool, const union resolve_address *address, int interface)
+void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address, int interface)
 {
 	struct neighbour *neighbour = calloc(1, sizeof(*neighbour));
 
@@ -66,6 +66,6 @@ void neighbour_ask_anew(struct pool *pool, const union resolve_address *address,
 	neighbour->interface = interface;
 	neighbour->job.run = run;
 	neighbour->job.done = on_done;
-	neighbour->job.lane = POOL_LANE_ANY;
+	neighbour->job.lane = POOL_QUEUE_ANY;
 	pool_submit(pool, &neighbour->job);
 }

@@ -91,7 +91,7 @@ static const struct option_word no_paths[] = {
 
 static const struct option_word joins[] = {
 	{ "authenticated", CONFIG_JOIN_AUTHENTICATED },
-	{ "proven", CONFIG_JOIN_PROVEN },
+	{ "proven", CONFIG_JOIN_VERIFIED },
 	{ "any", CONFIG_JOIN_ANY },
 	{ NULL, 0 },
 };
@@ -161,7 +161,7 @@ const struct option option_table[] = {
 	  "least important message that is logged", LIVE },
 	{ "daemon", "control-group", OPTION_GROUP, FIELD(daemon.control_group), 0, 0, NULL, NULL,
 	  "pathd", "group whose members may use the control socket beside root", FIXED },
-	{ "daemon", "others-read", BOOL(daemon.others_read), "no",
+	{ "daemon", "others-read", BOOL(daemon.unprivileged_status), "no",
 	  "every user of the host may ask for status, not change anything", FIXED },
 
 	{ "initiator", "name", OPTION_NODE_NAME, FIELD(initiator.name), 0, 0, NULL, NULL, "",
@@ -181,7 +181,7 @@ const struct option option_table[] = {
 	  "an abort or reset without an answer ends the connection", LIVE },
 	{ "session", "lun-reset", BOOL(session.lun_reset), "no",
 	  "reset the unit after an abort that failed, before the connection is ended", LIVE },
-	{ "session", "ask-all-units", BOOL(session.ask_all_units), "yes",
+	{ "session", "ask-all-units", BOOL(session.revalidate_all_sessions), "yes",
 	  "a word about changed LUNs counts for all sessions to the target", FIXED },
 	{ "session", "reinstate-timeout", NUMBER(session.reinstate_timeout_ms, 0, 600000, "milliseconds"),
 	  "5000", "so long lost writes wait while nobody answers who could say that they are over (formerly fence-timeout)", LIVE },
@@ -306,9 +306,9 @@ const struct option option_table[] = {
 	  "units that become maps; none given: all", LIVE },
 	{ "claim", "exclude", OPTION_PATTERN, FIELD(claim.exclude), 0, 0, NULL, NULL, "",
 	  "units that never do; comes before include", LIVE },
-	{ "claim", "same-storage", OPTION_STORAGE, FIELD(claim.storages), 0, 0, NULL, NULL, "",
+	{ "claim", "same-storage", OPTION_TARGET_LIST, FIELD(claim.same_arrays), 0, 0, NULL, NULL, "",
 	  "targets that count their units together: equal identities there are one unit", LIVE },
-	{ "claim", "management-units", BOOL(claim.management_units), "no",
+	{ "claim", "management-units", BOOL(claim.management_luns), "no",
 	  "make maps of units that are there to manage an array by, too", LIVE },
 
 	{ "reservation", "use", BOOL(reservation.use), "no",
@@ -333,7 +333,7 @@ const struct option option_table[] = {
 	  "how a fence ends the victim's commands: reset; require PREEMPT AND ABORT, too; none", LIVE },
 	{ "reservation", "arbiter", OPTION_TEXT, FIELD(reservation.arbiter), 0, 0, NULL, NULL, "",
 	  "WWID of a map: nodes that fence each other find out there who wins", LIVE },
-	{ "reservation", "may-be-missing", OPTION_STORAGE, FIELD(reservation.missing), 0, 0, NULL, NULL,
+	{ "reservation", "may-be-missing", OPTION_TARGET_LIST, FIELD(reservation.missing), 0, 0, NULL, NULL,
 	  "", "targets without which a fence is complete; it is carried out when they are back", LIVE },
 	{ "reservation", "check-interval",
 	  NUMBER(reservation.check_interval_ms, 1000, 60000, "milliseconds"), "4000",

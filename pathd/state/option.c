@@ -13,25 +13,25 @@
 #include "pathd/reservation-key.h"
 
 /* Old option names, which are still accepted in configuration files. */
-static const struct former {
+static const struct option_alias {
 	const char *section;
-	const char *before;
-	const char *now;
-} formers[] = {
+	const char *old_key;
+	const char *new_key;
+} option_aliases[] = {
 	{ "session", "fence-timeout", "reinstate-timeout" },
 };
 
-static const char *present_name(const char *section, const char *key)
+static const char *current_name(const char *section, const char *key)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(formers); i++)
-		if (strcmp(formers[i].section, section) == 0 && strcmp(formers[i].before, key) == 0)
-			return formers[i].now;
+	for (size_t i = 0; i < ARRAY_SIZE(option_aliases); i++)
+		if (strcmp(option_aliases[i].section, section) == 0 && strcmp(option_aliases[i].old_key, key) == 0)
+			return option_aliases[i].new_key;
 	return key;
 }
 
 const struct option *option_find(const char *section, const char *key)
 {
-	key = present_name(section, key);
+	key = current_name(section, key);
 	for (size_t i = 0; i < option_count; i++)
 		if (strcmp(option_table[i].section, section) == 0 &&
 		    strcmp(option_table[i].key, key) == 0)
@@ -39,20 +39,20 @@ const struct option *option_find(const char *section, const char *key)
 	return NULL;
 }
 
-const char *option_near(const char *section, const char *key)
+const char *option_suggest(const char *section, const char *key)
 {
 	const char *best = NULL;
-	unsigned int least = NEAR_LETTERS + 1;
+	unsigned int least = NEAR_DISTANCE_MAX + 1;
 
 	for (size_t i = 0; i < option_count; i++) {
 		const struct option *option = &option_table[i];
-		unsigned int letters;
+		unsigned int distance;
 
 		if (strcmp(option->section, section) != 0)
 			continue;
-		letters = near_letters(key, option->key);
-		if (letters < least) {
-			least = letters;
+		distance = near_edit_distance(key, option->key);
+		if (distance < least) {
+			least = distance;
 			best = option->key;
 		}
 	}
@@ -125,7 +125,7 @@ void option_values(const struct option *option, char *text, size_t size)
 	case OPTION_PATTERN:
 		snprintf(text, size, "VENDOR/PRODUCT or TRANSPORT:VENDOR/PRODUCT, with * and ?");
 		break;
-	case OPTION_STORAGE:
+	case OPTION_TARGET_LIST:
 		snprintf(text, size, "names of targets, separated by blanks, with * and ?");
 		break;
 	}
@@ -240,7 +240,7 @@ static bool parse_pattern(const char *value, struct config_pattern *out)
 	       copy_part(slash + 1, strlen(slash + 1), out->product, sizeof(out->product));
 }
 
-static bool parse_storage(const char *value, struct config_storage *out)
+static bool parse_target_list(const char *value, struct config_array *out)
 {
 	memset(out, 0, sizeof(*out));
 	return copy_part(value, strlen(value), out->targets, sizeof(out->targets));
@@ -303,7 +303,7 @@ static bool set_field(const struct option *option, void *field, const char *valu
 {
 	const struct option_word *word;
 	struct config_pattern pattern;
-	struct config_storage storage;
+	struct config_array list;
 	unsigned int *mask;
 	bool yes;
 
@@ -343,9 +343,9 @@ static bool set_field(const struct option *option, void *field, const char *valu
 	case OPTION_PATTERN:
 		return add_line(option, field, value, parse_pattern(value, &pattern) ? &pattern : NULL,
 				sizeof(pattern), fault);
-	case OPTION_STORAGE:
-		return add_line(option, field, value, parse_storage(value, &storage) ? &storage : NULL,
-				sizeof(storage), fault);
+	case OPTION_TARGET_LIST:
+		return add_line(option, field, value, parse_target_list(value, &list) ? &list : NULL,
+				sizeof(list), fault);
 	}
 	return false;
 }

@@ -19,7 +19,7 @@ enum option_type {
 	OPTION_CLUSTER_ID, /* uint64_t, 0: not set */
 	OPTION_NODE_ID,    /* uint16_t, 0: not set */
 	OPTION_PATTERN,    /* struct config_pattern array: each line adds one */
-	OPTION_STORAGE,    /* struct config_array array: each line adds one */
+	OPTION_TARGET_LIST,    /* struct config_array array: each line adds one */
 };
 
 struct option_word {
@@ -28,7 +28,7 @@ struct option_word {
 };
 
 /** Flags that restrict when and where an option applies. */
-enum option_mark {
+enum config_option_flag {
 	OPTION_FIXED = 1 << 0,       /* takes effect only at startup */
 	OPTION_ENGINE_ONLY = 1 << 1, /* ignored by the kernel data plane */
 	OPTION_KERNEL_ONLY = 1 << 2, /* ignored by the engine data plane */
@@ -70,4 +70,4 @@ void option_values(const struct option *option, char *text, size_t size);
 const struct option *option_find(const char *section, const char *key);
 
 /** option_suggest - return the key in @section most similar to @key, or NULL if none is close. */
-const char *option_near(const char *section, const char *key);
+const char *option_suggest(const char *section, const char *key);

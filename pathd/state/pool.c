@@ -17,19 +17,19 @@
 #include "turn.h"
 
 #define THREADS_MAX 16
-#define POOL_LANES (POOL_LANE_STORE + 1)
+#define POOL_QUEUES (POOL_QUEUE_STORE + 1)
 
 struct pool {
 	pthread_mutex_t lock;
 	pthread_cond_t work;  /* a job may be runnable, or the pool is stopping */
-	pthread_cond_t quiet; /* a thread has exited */
-	struct list waiting[POOL_LANES];
+	pthread_cond_t thread_exited; /* a thread has exited */
+	struct list waiting[POOL_QUEUES];
 	struct list finished;  /* jobs whose done() is still to be called */
-	unsigned int running[POOL_LANES];
+	unsigned int running[POOL_QUEUES];
 	unsigned int shared_max; /* limit on concurrent ANY and FILES jobs */
-	bool ending;
+	bool stopping;
 	unsigned int alive;    /* threads that have not exited */
-	unsigned int holders;  /* the threads and the owner; the last one frees the pool */
+	unsigned int references;  /* the threads and the owner; the last one frees the pool */
 
 	/* Main loop thread only. */
 	unsigned int pending;
@@ -41,21 +41,21 @@ struct pool {
 };
 
 /* The caller holds the lock. */
-static bool may_run(const struct pool *pool, enum pool_lane lane)
+static bool may_run(const struct pool *pool, enum pool_queue queue)
 {
 	const unsigned int shared =
-		pool->running[POOL_LANE_ANY] + pool->running[POOL_LANE_FILES];
+		pool->running[POOL_QUEUE_ANY] + pool->running[POOL_QUEUE_FILES];
 
-	if (list_empty(&pool->waiting[lane]))
+	if (list_empty(&pool->waiting[queue]))
 		return false;
-	return (lane == POOL_LANE_ANY || pool->running[lane] == 0) &&
-	       (lane == POOL_LANE_STORE || shared < pool->shared_max);
+	return (queue == POOL_QUEUE_ANY || pool->running[queue] == 0) &&
+	       (queue == POOL_QUEUE_STORE || shared < pool->shared_max);
 }
 
 /* Dequeue the next job that may run now, or return NULL. The caller holds the lock. */
 static struct pool_job *next_job(struct pool *pool)
 {
-	static const enum pool_lane order[] = { POOL_LANE_STORE, POOL_LANE_FILES, POOL_LANE_ANY };
+	static const enum pool_queue order[] = { POOL_QUEUE_STORE, POOL_QUEUE_FILES, POOL_QUEUE_ANY };
 	struct pool_job *job;
 
 	for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
@@ -72,13 +72,13 @@ static struct pool_job *next_job(struct pool *pool)
 /* Drop a reference and release the lock. */
 static void release(struct pool *pool)
 {
-	const bool last = --pool->holders == 0;
+	const bool last = --pool->references == 0;
 
 	pthread_mutex_unlock(&pool->lock);
 	if (!last)
 		return;
 	pthread_cond_destroy(&pool->work);
-	pthread_cond_destroy(&pool->quiet);
+	pthread_cond_destroy(&pool->thread_exited);
 	pthread_mutex_destroy(&pool->lock);
 	if (pool->fd >= 0)
 		close(pool->fd);
@@ -90,12 +90,12 @@ static void *work(void *argument)
 	struct pool *pool = argument;
 	struct pool_job *job;
 
-	loop_first();
+	thread_set_background();
 	pthread_mutex_lock(&pool->lock);
 	for (;;) {
 		job = next_job(pool);
 		if (!job) {
-			if (pool->ending && list_empty(&pool->waiting[POOL_LANE_STORE]))
+			if (pool->stopping && list_empty(&pool->waiting[POOL_QUEUE_STORE]))
 				break;
 			pthread_cond_wait(&pool->work, &pool->lock);
 			continue;
@@ -105,13 +105,13 @@ static void *work(void *argument)
 		pthread_mutex_lock(&pool->lock);
 		pool->running[job->lane]--;
 		/* A sleeping thread may be waiting for this serial queue, or for shutdown. */
-		if (job->lane != POOL_LANE_ANY)
+		if (job->lane != POOL_QUEUE_ANY)
 			pthread_cond_broadcast(&pool->work);
 		list_append(&pool->finished, &job->node);
 		eventfd_write(pool->fd, 1);
 	}
 	pool->alive--;
-	pthread_cond_signal(&pool->quiet);
+	pthread_cond_signal(&pool->thread_exited);
 	release(pool);
 	return NULL;
 }
@@ -130,7 +130,7 @@ static bool deliver(struct pool *pool)
 	if (!job)
 		return false;
 	pool->pending--;
-	pool->pending_store -= job->lane == POOL_LANE_STORE;
+	pool->pending_store -= job->lane == POOL_QUEUE_STORE;
 	job->done(job); /* may free the job and submit others */
 	return true;
 }
@@ -141,7 +141,7 @@ static int on_finished(sd_event_source *source, int fd, uint32_t events, void *u
 
 	eventfd_read(fd, &count);
 	while (deliver(userdata))
-		if (loop_turn_over(sd_event_source_get_event(source)))
+		if (time_slice_expired(sd_event_source_get_event(source)))
 			return eventfd_write(fd, 1);
 	return 0;
 }
@@ -153,13 +153,13 @@ static int start_threads(struct pool *pool, unsigned int threads, struct fault *
 	for (unsigned int i = 0; i < threads; i++) {
 		pthread_mutex_lock(&pool->lock);
 		pool->alive++;
-		pool->holders++;
+		pool->references++;
 		pthread_mutex_unlock(&pool->lock);
 		error = pthread_create(&pool->threads[i], NULL, work, pool);
 		if (error) {
 			pthread_mutex_lock(&pool->lock);
 			pool->alive--;
-			pool->holders--;
+			pool->references--;
 			pthread_mutex_unlock(&pool->lock);
 			return fault_set(fault, -error, "cannot start a pool thread: %s",
 					 strerror(error));
@@ -199,16 +199,16 @@ int pool_new(struct sd_event *event, unsigned int threads, bool store, struct po
 	if (!pool)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	pool->fd = -1;
-	pool->holders = 1;
+	pool->references = 1;
 	pool->shared_max = threads;
-	for (size_t i = 0; i < POOL_LANES; i++)
+	for (size_t i = 0; i < POOL_QUEUES; i++)
 		list_init(&pool->waiting[i]);
 	list_init(&pool->finished);
 	pthread_mutex_init(&pool->lock, NULL);
 	pthread_cond_init(&pool->work, NULL);
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&pool->quiet, &monotonic);
+	pthread_cond_init(&pool->thread_exited, &monotonic);
 	pthread_condattr_destroy(&monotonic);
 	result = prepare(pool, event, fault);
 	if (result == 0)
@@ -225,7 +225,7 @@ int pool_new(struct sd_event *event, unsigned int threads, bool store, struct po
  */
 static void submit_late(struct pool *pool, struct pool_job *job)
 {
-	if (job->lane == POOL_LANE_STORE)
+	if (job->lane == POOL_QUEUE_STORE)
 		job->run(job);
 	else
 		job->cancelled = true;
@@ -234,13 +234,13 @@ static void submit_late(struct pool *pool, struct pool_job *job)
 
 void pool_submit(struct pool *pool, struct pool_job *job)
 {
-	assert(job->lane != POOL_LANE_STORE || pool->thread_count > pool->shared_max);
+	assert(job->lane != POOL_QUEUE_STORE || pool->thread_count > pool->shared_max);
 	job->cancelled = false;
 	list_init(&job->node);
 	pool->pending++;
-	pool->pending_store += job->lane == POOL_LANE_STORE;
+	pool->pending_store += job->lane == POOL_QUEUE_STORE;
 	pthread_mutex_lock(&pool->lock);
-	if (pool->ending) {
+	if (pool->stopping) {
 		submit_late(pool, job);
 	} else {
 		list_append(&pool->waiting[job->lane], &job->node);
@@ -255,9 +255,9 @@ unsigned int pool_pending(const struct pool *pool)
 }
 
 /* The caller holds the lock. */
-static void await_store_lane(struct pool *pool)
+static void await_store_queue(struct pool *pool)
 {
-	while (pool->running[POOL_LANE_STORE] || !list_empty(&pool->waiting[POOL_LANE_STORE]))
+	while (pool->running[POOL_QUEUE_STORE] || !list_empty(&pool->waiting[POOL_QUEUE_STORE]))
 		pthread_cond_wait(&pool->work, &pool->lock);
 }
 
@@ -265,7 +265,7 @@ void pool_drain(struct pool *pool)
 {
 	while (pool && pool->pending_store > 0) {
 		pthread_mutex_lock(&pool->lock);
-		await_store_lane(pool);
+		await_store_queue(pool);
 		pthread_mutex_unlock(&pool->lock);
 		deliver(pool);
 	}
@@ -276,7 +276,7 @@ static void await_threads(struct pool *pool, uint32_t wait_ms)
 {
 	struct timespec until;
 
-	await_store_lane(pool);
+	await_store_queue(pool);
 	clock_gettime(CLOCK_MONOTONIC, &until);
 	until.tv_sec += wait_ms / 1000;
 	until.tv_nsec += (long)(wait_ms % 1000) * 1000000;
@@ -285,15 +285,15 @@ static void await_threads(struct pool *pool, uint32_t wait_ms)
 		until.tv_nsec -= 1000000000;
 	}
 	while (pool->alive > 0)
-		if (pthread_cond_timedwait(&pool->quiet, &pool->lock, &until) == ETIMEDOUT)
+		if (pthread_cond_timedwait(&pool->thread_exited, &pool->lock, &until) == ETIMEDOUT)
 			return;
 }
 
 /* Cancel the jobs of a queue that have not started. The caller holds the lock. */
-static void cancel_lane(struct pool *pool, enum pool_lane lane)
+static void cancel_queue(struct pool *pool, enum pool_queue queue)
 {
-	while (!list_empty(&pool->waiting[lane])) {
-		struct pool_job *job = list_first(&pool->waiting[lane], struct pool_job, node);
+	while (!list_empty(&pool->waiting[queue])) {
+		struct pool_job *job = list_first(&pool->waiting[queue], struct pool_job, node);
 
 		list_remove(&job->node);
 		job->cancelled = true;
@@ -303,20 +303,20 @@ static void cancel_lane(struct pool *pool, enum pool_lane lane)
 
 void pool_free(struct pool *pool, uint32_t wait_ms)
 {
-	bool all_ended;
+	bool all_exited;
 
 	if (!pool)
 		return;
 	pthread_mutex_lock(&pool->lock);
-	pool->ending = true;
-	cancel_lane(pool, POOL_LANE_ANY);
-	cancel_lane(pool, POOL_LANE_FILES);
+	pool->stopping = true;
+	cancel_queue(pool, POOL_QUEUE_ANY);
+	cancel_queue(pool, POOL_QUEUE_FILES);
 	pthread_cond_broadcast(&pool->work);
 	await_threads(pool, wait_ms);
-	all_ended = pool->alive == 0;
+	all_exited = pool->alive == 0;
 	pthread_mutex_unlock(&pool->lock);
 	for (unsigned int i = 0; i < pool->thread_count; i++) {
-		if (all_ended)
+		if (all_exited)
 			pthread_join(pool->threads[i], NULL);
 		else
 			pthread_detach(pool->threads[i]);

@@ -15,10 +15,10 @@ struct pool;
 struct sd_event;
 
 /** The work queues of the pool. A job's queue determines when it may run. */
-enum pool_lane {
-	POOL_LANE_ANY,   /* concurrently, as soon as a thread is free */
-	POOL_LANE_FILES, /* configuration and secret files: serial, in submission order */
-	POOL_LANE_STORE, /* state database: serial, in submission order; never cancelled */
+enum pool_queue {
+	POOL_QUEUE_ANY,   /* concurrently, as soon as a thread is free */
+	POOL_QUEUE_FILES, /* configuration and secret files: serial, in submission order */
+	POOL_QUEUE_STORE, /* state database: serial, in submission order; never cancelled */
 };
 
 /**
@@ -28,7 +28,7 @@ enum pool_lane {
 struct pool_job {
 	void (*run)(struct pool_job *job);  /* called in a pool thread; may block */
 	void (*done)(struct pool_job *job); /* called in the main loop, exactly once */
-	enum pool_lane lane;
+	enum pool_queue lane;
 	bool cancelled;   /* for done(): run() was skipped because the pool is shutting down */
 	struct list node; /* private */
 };

@@ -46,7 +46,7 @@ static int code_of(int error)
 	}
 }
 
-static bool take_address(const struct addrinfo *info, uint16_t port, union resolve_address *out)
+static bool copy_address(const struct addrinfo *info, uint16_t port, union resolve_address *out)
 {
 	memset(out, 0, sizeof(*out));
 	if (info->ai_family == AF_INET && info->ai_addrlen == sizeof(out->in)) {
@@ -63,7 +63,7 @@ static bool take_address(const struct addrinfo *info, uint16_t port, union resol
 }
 
 static int look_up(const char *host, uint16_t port, int flags, union resolve_address *addresses,
-		   size_t room, size_t *count)
+		   size_t capacity, size_t *count)
 {
 	const struct addrinfo hints = {
 		.ai_flags = flags,
@@ -78,8 +78,8 @@ static int look_up(const char *host, uint16_t port, int flags, union resolve_add
 	if (error)
 		return error;
 	*count = 0;
-	for (const struct addrinfo *at = list; at && *count < room; at = at->ai_next)
-		if (take_address(at, port, &addresses[*count]))
+	for (const struct addrinfo *at = list; at && *count < capacity; at = at->ai_next)
+		if (copy_address(at, port, &addresses[*count]))
 			(*count)++;
 	freeaddrinfo(list);
 	return *count == 0 ? EAI_NODATA : 0;
@@ -95,7 +95,7 @@ static void run(struct pool_job *job)
 	error = look_up(resolve->host, resolve->port, 0, resolve->addresses, RESOLVE_ADDRESSES_MAX,
 			&resolve->count);
 	if (error)
-		resolve->code = fault_because(&resolve->fault, CAUSE_NO_ADDRESS, code_of(error),
+		resolve->code = fault_set_cause(&resolve->fault, CAUSE_NO_ADDRESS, code_of(error),
 					      "cannot resolve %s: %s", resolve->host,
 					      gai_strerror(error));
 }
@@ -132,7 +132,7 @@ struct resolve *resolve_start(struct pool *pool, const char *host, uint16_t port
 	resolve->owner = owner;
 	resolve->job.run = run;
 	resolve->job.done = on_done;
-	resolve->job.lane = POOL_LANE_ANY;
+	resolve->job.lane = POOL_QUEUE_ANY;
 	pool_submit(pool, &resolve->job);
 	return resolve;
 }

@@ -44,7 +44,7 @@ void route_add_host(struct route_message *message, unsigned short type,
 }
 
 /* The kernel has already queued the reply when send() returns. */
-int route_talk(int fd, struct route_message *message)
+int route_transact(int fd, struct route_message *message)
 {
 	ssize_t got;
 
@@ -59,7 +59,7 @@ int route_talk(int fd, struct route_message *message)
 }
 
 /* Send RTM_GETROUTE. Returns the route type, or RTN_UNSPEC if there is no route. */
-static int ask(int fd, const struct route_host *to, unsigned int flags, int interface,
+static int get_route(int fd, const struct route_host *to, unsigned int flags, int interface,
 	       struct route *out)
 {
 	struct route_message message = {
@@ -80,7 +80,7 @@ static int ask(int fd, const struct route_host *to, unsigned int flags, int inte
 	route_add_host(&message, RTA_DST, to);
 	if (interface != 0)
 		add_attribute(&message, RTA_OIF, &interface, sizeof(interface));
-	if (route_talk(fd, &message) < 0 || message.header.nlmsg_type != RTM_NEWROUTE)
+	if (route_transact(fd, &message) < 0 || message.header.nlmsg_type != RTM_NEWROUTE)
 		return RTN_UNSPEC;
 	left = (int)RTM_PAYLOAD(&message.header);
 	for (const struct rtattr *at = RTM_RTA(&message.body.route); RTA_OK(at, left);
@@ -95,7 +95,7 @@ static int ask(int fd, const struct route_host *to, unsigned int flags, int inte
 
 bool route_find(int fd, const struct route_host *to, int interface, struct route *out)
 {
-	return ask(fd, to, 0, interface, out) != RTN_UNSPEC && out->interface != 0;
+	return get_route(fd, to, 0, interface, out) != RTN_UNSPEC && out->interface != 0;
 }
 
 /*
@@ -106,10 +106,10 @@ int route_owner(int fd, const struct route_host *address)
 {
 	struct route route;
 
-	return ask(fd, address, RTM_F_FIB_MATCH, 0, &route) == RTN_LOCAL ? route.interface : 0;
+	return get_route(fd, address, RTM_F_FIB_MATCH, 0, &route) == RTN_LOCAL ? route.interface : 0;
 }
 
-int route_link(int fd, const char *name)
+int route_find_altname(int fd, const char *name)
 {
 	struct route_message message = {
 		.header = {

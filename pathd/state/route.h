@@ -45,7 +45,7 @@ void route_add_host(struct route_message *message, unsigned short type,
 		    const struct route_host *host);
 
 /** route_transact - send @message and overwrite it with the single reply. Returns 0 or -errno. */
-int route_talk(int fd, struct route_message *message);
+int route_transact(int fd, struct route_message *message);
 
 /**
  * route_find - look up the route to @to. Returns false if there is none.
@@ -59,7 +59,7 @@ bool route_find(int fd, const struct route_host *to, int interface, struct route
  * Alternative names may be longer than IF_NAMESIZE. Only RTM_GETLINK can resolve them, and it
  * blocks while another process reconfigures interfaces.
  */
-int route_link(int fd, const char *name);
+int route_find_altname(int fd, const char *name);
 
 /** route_owner - return the index of the local interface that has @address, or 0. */
 int route_owner(int fd, const struct route_host *address);

@@ -40,7 +40,7 @@ static int remove_portal(sqlite3 *database, const struct store_portal *portal,
 }
 
 /* Advance next_login_id, so that an ID is never reused, even after its login is removed. */
-static int count_login_id(sqlite3 *database, uint64_t id, struct fault *fault)
+static int reserve_login_id(sqlite3 *database, uint64_t id, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
@@ -53,7 +53,7 @@ static int count_login_id(sqlite3 *database, uint64_t id, struct fault *fault)
 
 static int put_login(sqlite3 *database, const struct store_login *login, struct fault *fault)
 {
-	if (count_login_id(database, login->id, fault) < 0)
+	if (reserve_login_id(database, login->id, fault) < 0)
 		return fault->code;
 	return store_table_put(database, &store_logins, login, fault);
 }
@@ -120,7 +120,7 @@ static int close_nexus(sqlite3 *database, const struct store_isid *nexus, struct
 	return sql_run(&sql, fault);
 }
 
-static int remove_unit(sqlite3 *database, const struct store_unit *unit, struct fault *fault)
+static int remove_lun(sqlite3 *database, const struct store_lun *unit, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 
@@ -247,10 +247,10 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
 	case STORE_REMOVE_BINDING:
 		return remove_by_text(database, "DELETE FROM bindings WHERE wwid = ?",
 				      change->binding.wwid, fault);
-	case STORE_PUT_UNIT:
-		return store_table_put(database, &store_units, &change->unit, fault);
-	case STORE_REMOVE_UNIT:
-		return remove_unit(database, &change->unit, fault);
+	case STORE_PUT_LUN:
+		return store_table_put(database, &store_luns, &change->unit, fault);
+	case STORE_REMOVE_LUN:
+		return remove_lun(database, &change->unit, fault);
 	case STORE_PUT_CHAP_MEMORY:
 		return store_table_put(database, &store_chap_memory, &change->chap_memory, fault);
 	case STORE_PUT_SESSION_NUMBER:

@@ -20,20 +20,20 @@
 #define PATH_SIZE 512
 
 struct names {
-	char folder[PATH_SIZE];
+	char dir[PATH_SIZE];
 	char database[PATH_SIZE + 24];
 	char copy[PATH_SIZE + 24];
-	char fresh[PATH_SIZE + 24]; /* temporary; renamed to one of the above when complete */
+	char temp[PATH_SIZE + 24]; /* temporary; renamed to one of the above when complete */
 	char damaged[PATH_SIZE + 24];
 };
 
 static void name_files(const char *state_dir, struct names *names)
 {
-	snprintf(names->folder, sizeof(names->folder), "%s", state_dir);
-	snprintf(names->database, sizeof(names->database), "%s/pathd.db", names->folder);
-	snprintf(names->copy, sizeof(names->copy), "%s/pathd.db.copy", names->folder);
-	snprintf(names->fresh, sizeof(names->fresh), "%s/pathd.db.new", names->folder);
-	snprintf(names->damaged, sizeof(names->damaged), "%s/pathd.db.damaged", names->folder);
+	snprintf(names->dir, sizeof(names->dir), "%s", state_dir);
+	snprintf(names->database, sizeof(names->database), "%s/pathd.db", names->dir);
+	snprintf(names->copy, sizeof(names->copy), "%s/pathd.db.copy", names->dir);
+	snprintf(names->temp, sizeof(names->temp), "%s/pathd.db.new", names->dir);
+	snprintf(names->damaged, sizeof(names->damaged), "%s/pathd.db.damaged", names->dir);
 }
 
 static int sync_path(const char *path, int flags)
@@ -46,33 +46,33 @@ static int sync_path(const char *path, int flags)
 /*
  * Sync the temporary file before renaming it, so that @to is always either the old or the new file.
  */
-static int put_in_place(const struct names *names, const char *to, struct fault *fault)
+static int commit_temp(const struct names *names, const char *to, struct fault *fault)
 {
-	int code = sync_path(names->fresh, 0);
+	int code = sync_path(names->temp, 0);
 
-	if (code == 0 && rename(names->fresh, to) < 0)
+	if (code == 0 && rename(names->temp, to) < 0)
 		code = -errno;
 	if (code == 0)
-		code = sync_path(names->folder, O_DIRECTORY);
+		code = sync_path(names->dir, O_DIRECTORY);
 	if (code < 0)
 		return fault_set(fault, code, "cannot write %s: %s", to, strerror(-code));
 	return 0;
 }
 
 /* VACUUM INTO reads every row, and fails if one is unreadable. */
-static int write_fresh(sqlite3 *database, const struct names *names, struct fault *fault)
+static int write_temp(sqlite3 *database, const struct names *names, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
 	cleanup(closep) int fd = -1;
 
 	/* Create the file here rather than in SQLite, to control its permissions. */
-	unlink(names->fresh);
-	fd = open(names->fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	unlink(names->temp);
+	fd = open(names->temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
-		return fault_set(fault, -errno, "cannot make %s: %s", names->fresh, strerror(errno));
+		return fault_set(fault, -errno, "cannot make %s: %s", names->temp, strerror(errno));
 	if (sql_prepare(database, "VACUUM INTO ?", &sql, fault) < 0)
 		return fault->code;
-	sql_put_text(&sql, names->fresh);
+	sql_put_text(&sql, names->temp);
 	return sql_run(&sql, fault);
 }
 
@@ -81,9 +81,9 @@ static void close_database(sqlite3 **database)
 	sqlite3_close(*database);
 }
 
-static int open_fresh(const struct names *names, sqlite3 **out, struct fault *fault)
+static int open_temp(const struct names *names, sqlite3 **out, struct fault *fault)
 {
-	if (sqlite3_open_v2(names->fresh, out, SQLITE_OPEN_READWRITE, NULL) != SQLITE_OK)
+	if (sqlite3_open_v2(names->temp, out, SQLITE_OPEN_READWRITE, NULL) != SQLITE_OK)
 		return sql_fault(*out, fault);
 	return 0;
 }
@@ -91,30 +91,30 @@ static int open_fresh(const struct names *names, sqlite3 **out, struct fault *fa
 /* Check that the daemon could load the new backup at startup. */
 static int check_rows(const struct names *names, struct fault *fault)
 {
-	cleanup(close_database) sqlite3 *fresh = NULL;
+	cleanup(close_database) sqlite3 *temp = NULL;
 	struct store_image image = { 0 };
-	int code = open_fresh(names, &fresh, fault);
+	int code = open_temp(names, &temp, fault);
 
 	if (code == 0)
-		code = store_read_records(fresh, &image, fault);
+		code = store_read_records(temp, &image, fault);
 	store_image_free(&image);
 	return code;
 }
 
-int store_copy_write(sqlite3 *database, const char *state_dir, struct fault *fault)
+int store_backup_write(sqlite3 *database, const char *state_dir, struct fault *fault)
 {
 	struct names names;
 
 	name_files(state_dir, &names);
-	if (write_fresh(database, &names, fault) == 0 && check_rows(&names, fault) == 0 &&
-	    put_in_place(&names, names.copy, fault) == 0)
+	if (write_temp(database, &names, fault) == 0 && check_rows(&names, fault) == 0 &&
+	    commit_temp(&names, names.copy, fault) == 0)
 		return 0;
 	/* If the disk is full, the next database change needs the space more. */
-	unlink(names.fresh);
+	unlink(names.temp);
 	return fault->code;
 }
 
-bool store_has_copy(const char *state_dir)
+bool store_has_backup(const char *state_dir)
 {
 	struct names names;
 
@@ -123,7 +123,7 @@ bool store_has_copy(const char *state_dir)
 }
 
 /* A leftover WAL file means that the daemon did not shut down cleanly. */
-bool store_copy_is_behind(const char *state_dir)
+bool store_backup_is_stale(const char *state_dir)
 {
 	char wal[PATH_SIZE + 32];
 	struct names names;
@@ -139,7 +139,7 @@ bool store_copy_is_behind(const char *state_dir)
 		database.st_mtim.tv_nsec > copy.st_mtim.tv_nsec);
 }
 
-bool store_copy_outlived(const char *state_dir)
+bool store_backup_is_orphaned(const char *state_dir)
 {
 	struct names names;
 	struct stat status;
@@ -150,7 +150,7 @@ bool store_copy_outlived(const char *state_dir)
 	return stat(names.database, &status) < 0 ? errno == ENOENT : status.st_size == 0;
 }
 
-void store_copy_hint(const char *state_dir, char *text, size_t size)
+void store_restore_hint(const char *state_dir, char *text, size_t size)
 {
 	struct names names;
 	struct stat status;
@@ -176,7 +176,7 @@ void store_copy_hint(const char *state_dir, char *text, size_t size)
  * Other nodes may have fenced this node since the backup was made. So mark it as fenced on every
  * LUN on which it had a key, until an administrator unfences it.
  */
-static int close_reservations(sqlite3 *database, struct fault *fault)
+static int mark_fenced(sqlite3 *database, struct fault *fault)
 {
 	char text[96];
 
@@ -188,16 +188,16 @@ static int close_reservations(sqlite3 *database, struct fault *fault)
 static int restore(const struct names *names, struct fault *fault)
 {
 	cleanup(close_database) sqlite3 *copy = NULL;
-	cleanup(close_database) sqlite3 *fresh = NULL;
+	cleanup(close_database) sqlite3 *temp = NULL;
 
 	if (access(names->copy, F_OK) < 0)
 		return fault_set(fault, -ENOENT, "there is no copy (%s)",
 				 strerror(errno));
 	if (sqlite3_open_v2(names->copy, &copy, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK)
 		return sql_fault(copy, fault);
-	if (write_fresh(copy, names, fault) < 0 || open_fresh(names, &fresh, fault) < 0)
+	if (write_temp(copy, names, fault) < 0 || open_temp(names, &temp, fault) < 0)
 		return fault->code;
-	return close_reservations(fresh, fault);
+	return mark_fenced(temp, fault);
 }
 
 int store_restore(const char *state_dir, struct fault *fault)
@@ -216,5 +216,5 @@ int store_restore(const char *state_dir, struct fault *fault)
 	    (rename(wal, damaged_wal) < 0 && errno != ENOENT))
 		return fault_set(fault, -errno, "cannot put %s away: %s", names.database,
 				 strerror(errno));
-	return put_in_place(&names, names.database, fault);
+	return commit_temp(&names, names.database, fault);
 }

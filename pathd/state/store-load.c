@@ -14,7 +14,7 @@
  * Report an invalid row by its rowid and its first column, which usually identifies the object.
  * That column may be garbage too, so it is sanitized.
  */
-static int damaged(const char *table, const struct sql *sql, struct fault *fault)
+static int invalid_row(const char *table, const struct sql *sql, struct fault *fault)
 {
 	const int last = sqlite3_column_count(sql->statement) - 1;
 	const unsigned char *value = sqlite3_column_text(sql->statement, 0);
@@ -49,71 +49,71 @@ static int read_node(sqlite3 *database, struct store_node *node, struct fault *f
 	sql_get_secret(&sql, &node->file_secret);
 	node->cluster_id = sql_get_number(&sql, 0xffffffffffff);
 	node->node_id = (uint16_t)sql_get_number(&sql, UINT16_MAX);
-	return sql.failed ? damaged("node", &sql, fault) : 0;
+	return sql.failed ? invalid_row("node", &sql, fault) : 0;
 }
 
 /* Destination array for the records of one table. */
-struct reading {
+struct table_load {
 	const struct store_table *table;
 	void **records;
 	size_t *count;
 };
 
-static int forget(sqlite3 *database, const struct reading *reading, struct fault *fault)
+static int clear_table(sqlite3 *database, const struct table_load *table_load, struct fault *fault)
 {
 	char text[64];
 
-	*reading->count = 0;
-	snprintf(text, sizeof(text), "DELETE FROM %s", reading->table->name);
+	*table_load->count = 0;
+	snprintf(text, sizeof(text), "DELETE FROM %s", table_load->table->name);
 	return sql_execute(database, text, fault);
 }
 
 /* Return a zeroed slot for the next record, growing the array. NULL: out of memory. */
-static void *next_record(const struct reading *reading, size_t *room)
+static void *next_record(const struct table_load *table_load, size_t *capacity)
 {
-	const size_t size = reading->table->record_size;
+	const size_t size = table_load->table->record_size;
 	char *record;
 
-	if (*reading->count == *room) {
-		void *grown = reallocarray(*reading->records, *room ? 2 * *room : 8, size);
+	if (*table_load->count == *capacity) {
+		void *grown = reallocarray(*table_load->records, *capacity ? 2 * *capacity : 8, size);
 
 		if (!grown)
 			return NULL;
-		*room = *room ? 2 * *room : 8;
-		*reading->records = grown;
+		*capacity = *capacity ? 2 * *capacity : 8;
+		*table_load->records = grown;
 	}
-	record = (char *)*reading->records + *reading->count * size;
+	record = (char *)*table_load->records + *table_load->count * size;
 	memset(record, 0, size);
 	return record;
 }
 
-static int read_table(sqlite3 *database, const struct reading *reading, struct fault *fault)
+static int read_table(sqlite3 *database, const struct table_load *table_load, struct fault *fault)
 {
 	cleanup(sql_end) struct sql sql = { 0 };
-	size_t room = 0;
+	size_t capacity = 0;
 	int code;
 
-	if (store_table_select(database, reading->table, &sql, fault) < 0)
+	if (store_table_select(database, table_load->table, &sql, fault) < 0)
 		return fault->code;
 	while ((code = sqlite3_step(sql.statement)) == SQLITE_ROW) {
-		void *record = next_record(reading, &room);
+		void *record = next_record(table_load, &capacity);
 
 		if (!record)
 			return fault_set(fault, -ENOMEM, "out of memory");
 		sql.index = 0;
-		store_table_get(&sql, reading->table, record);
-		if (sql.failed && reading->table->cache)
-			return forget(database, reading, fault);
+		store_table_get(&sql, table_load->table, record);
+		if (sql.failed && table_load->table->cache)
+			return clear_table(database, table_load, fault);
 		if (sql.failed)
-			return damaged(reading->table->name, &sql, fault);
-		(*reading->count)++;
+			return invalid_row(table_load->table->name, &sql, fault);
+		(*table_load->count)++;
 	}
 	return code == SQLITE_DONE ? 0 : sql_fault(database, fault);
 }
 
 int store_read_records(sqlite3 *database, struct store_image *out, struct fault *fault)
 {
-	const struct reading readings[] = {
+	const struct table_load loads[] = {
 		{ &store_portals, (void **)&out->portals, &out->portal_count },
 		{ &store_isns_servers, (void **)&out->isns_servers, &out->isns_server_count },
 		{ &store_ipsecs, (void **)&out->ipsecs, &out->ipsec_count },
@@ -128,7 +128,7 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 		{ &store_map_targets, (void **)&out->map_targets, &out->map_target_count },
 		{ &store_map_luns, (void **)&out->map_luns, &out->map_lun_count },
 		{ &store_bindings, (void **)&out->bindings, &out->binding_count },
-		{ &store_units, (void **)&out->units, &out->unit_count },
+		{ &store_luns, (void **)&out->units, &out->unit_count },
 		{ &store_chap_memory, (void **)&out->chap_memory, &out->chap_memory_count },
 		{ &store_session_numbers, (void **)&out->session_numbers, &out->session_number_count },
 		{ &store_spellings, (void **)&out->spellings, &out->spelling_count },
@@ -137,8 +137,8 @@ int store_read_records(sqlite3 *database, struct store_image *out, struct fault 
 	};
 	int result = read_node(database, &out->node, fault);
 
-	for (size_t i = 0; i < ARRAY_SIZE(readings) && result == 0; i++)
-		result = read_table(database, &readings[i], fault);
+	for (size_t i = 0; i < ARRAY_SIZE(loads) && result == 0; i++)
+		result = read_table(database, &loads[i], fault);
 	return result;
 }
 

@@ -25,25 +25,25 @@ int store_change_record(sqlite3 *database, const struct store_change *change, st
  * Returns 0 if that has repaired the database. Otherwise rolls back and returns the error that
  * @fault already holds.
  */
-int store_mend(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
+int store_repair(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
 	       struct fault *fault);
 
 /** store_backup_write - replace the backup, pathd.db.copy. Blocks. */
-int store_copy_write(sqlite3 *database, const char *state_dir, struct fault *fault);
+int store_backup_write(sqlite3 *database, const char *state_dir, struct fault *fault);
 
-bool store_has_copy(const char *state_dir);
+bool store_has_backup(const char *state_dir);
 
 /**
  * store_backup_is_stale - return whether a backup exists and the database may be newer.
  *
  * Call it only while the database is closed.
  */
-bool store_copy_is_behind(const char *state_dir);
+bool store_backup_is_stale(const char *state_dir);
 
 /**
  * store_backup_is_orphaned - return whether a backup exists but the database is missing or empty.
  */
-bool store_copy_outlived(const char *state_dir);
+bool store_backup_is_orphaned(const char *state_dir);
 
 /** store_read_records - read all tables into @out, which must be zeroed. */
 int store_read_records(sqlite3 *database, struct store_image *out, struct fault *fault);

@@ -147,7 +147,7 @@ static int make_node(sqlite3 *database, const struct machine *machine, struct fa
 	cleanup(sql_end) struct sql sql = { 0 };
 	uint32_t host_random;
 
-	if (machine_draw(machine, &host_random) < 0)
+	if (machine_isid_random(machine, &host_random) < 0)
 		return fault_set(fault, -EIO, "state database: no random bytes");
 	if (sql_prepare(database,
 			"INSERT INTO node (id, name, host_random, next_login_id) VALUES (1, '', ?, 1)",
@@ -174,7 +174,7 @@ static int upgrade(sqlite3 *database, int64_t version, const struct machine *mac
 	return sql_execute(database, pragma, fault);
 }
 
-int store_mend(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
+int store_repair(sqlite3 *database, int (*check)(sqlite3 *database, struct fault *fault),
 	       struct fault *fault)
 {
 	struct fault again = { 0 };
@@ -197,7 +197,7 @@ static const char target_portals[] =
 	"	port INTEGER NOT NULL, tag INTEGER, PRIMARY KEY (target_name, host, port));";
 
 /* Explicitly attached and detached LUNs. Without this table, all LUNs are used. */
-static const char units[] =
+static const char luns_table[] =
 	"CREATE TABLE IF NOT EXISTS units (target_name TEXT NOT NULL, lun INTEGER NOT NULL, "
 	"	wwid TEXT NOT NULL, wanted INTEGER NOT NULL, PRIMARY KEY (target_name, lun));";
 
@@ -268,7 +268,7 @@ static int add_columns(sqlite3 *database, struct fault *fault)
 	    sql_execute(database, session_numbers, fault) < 0 ||
 	    sql_execute(database, isns_servers, fault) < 0 ||
 	    sql_execute(database, ipsec_portals, fault) < 0 ||
-	    sql_execute(database, units, fault) < 0)
+	    sql_execute(database, luns_table, fault) < 0)
 		return fault->code;
 	return add_column(database, "logins", "file", "TEXT NOT NULL DEFAULT ''", fault);
 }

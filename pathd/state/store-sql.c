@@ -63,7 +63,7 @@ int sql_fault(sqlite3 *database, struct fault *fault)
 {
 	const int error = sqlite3_extended_errcode(database);
 
-	return fault_because(fault, cause_of(error), errno_of(error), "state database: %s",
+	return fault_set_cause(fault, cause_of(error), errno_of(error), "state database: %s",
 			     sqlite3_errmsg(database));
 }
 

@@ -118,7 +118,7 @@ const struct store_table store_logins = {
 };
 
 const struct store_table store_isids = {
-	"isids", sizeof(struct store_isid), STORE_LEAVE, false,
+	"isids", sizeof(struct store_isid), STORE_IGNORE, false,
 	{
 		KEY_TEXT("initiator_name", store_isid, initiator_name),
 		KEY_TEXT("target_name", store_isid, target_name),
@@ -193,20 +193,20 @@ const struct store_table store_map_luns = {
 };
 
 const struct store_table store_bindings = {
-	"bindings", sizeof(struct store_binding), STORE_LEAVE, false,
+	"bindings", sizeof(struct store_binding), STORE_IGNORE, false,
 	{
 		KEY_TEXT("wwid", store_binding, wwid),
 		END,
 	},
 };
 
-const struct store_table store_units = {
-	"units", sizeof(struct store_unit), STORE_UPDATE, false,
+const struct store_table store_luns = {
+	"units", sizeof(struct store_lun), STORE_UPDATE, false,
 	{
-		KEY_TEXT("target_name", store_unit, target_name),
-		KEY_NUMBER("lun", store_unit, lun, UINT32_MAX),
-		TEXT("wwid", store_unit, wwid),
-		FLAG("wanted", store_unit, wanted),
+		KEY_TEXT("target_name", store_lun, target_name),
+		KEY_NUMBER("lun", store_lun, lun, UINT32_MAX),
+		TEXT("wwid", store_lun, wwid),
+		FLAG("wanted", store_lun, wanted),
 		END,
 	},
 };
@@ -254,7 +254,7 @@ const struct store_table store_reservations = {
 		TEXT("boot", store_reservation, record.boot),
 		NUMBER("doubts", store_reservation, record.doubts, UINT32_MAX),
 		NUMBER("calm", store_reservation, record.calm, UINT32_MAX),
-		OF(STORE_KEY, "elder", store_reservation, record.elder),
+		OF(STORE_KEY, "elder", store_reservation, record.anchor_port),
 		END,
 	},
 };
@@ -264,12 +264,12 @@ const struct store_table store_fences = {
 	{
 		KEY_TEXT("wwid", store_fence, wwid),
 		{ "victim", STORE_KEY, AT(store_fence, victim), 0, true },
-		NUMBER("state", store_fence, state, STORE_FENCE_GIVEN_UP),
+		NUMBER("state", store_fence, state, STORE_FENCE_CANCELLED),
 		TEXT("who", store_fence, who),
-		NUMBER("ordered_us", store_fence, ordered_us, INT64_MAX),
+		NUMBER("ordered_us", store_fence, requested_us, INT64_MAX),
 		NUMBER("ended_us", store_fence, ended_us, INT64_MAX),
 		FLAG("met", store_fence, met),
-		NUMBER("ending", store_fence, ending, DSM_RESERVATION_ENDING_FLUSH),
+		NUMBER("ending", store_fence, ending, DSM_ABORT_METHOD_FLUSH),
 		TEXT("result", store_fence, result),
 		OF(STORE_KEYS, "keys_before", store_fence, before),
 		OF(STORE_KEYS, "keys_after", store_fence, after),
@@ -333,7 +333,7 @@ static void make_insert(char sql[SQL_MAX], const struct store_table *table)
 	add(sql, ") VALUES (");
 	add_parameters(sql, table);
 	add(sql, ")");
-	if (table->conflict == STORE_LEAVE) {
+	if (table->conflict == STORE_IGNORE) {
 		add(sql, " ON CONFLICT DO NOTHING");
 	} else if (table->conflict == STORE_UPDATE) {
 		add(sql, " ON CONFLICT (");

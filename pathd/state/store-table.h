@@ -31,7 +31,7 @@ struct store_column {
 enum store_conflict {
 	STORE_UPDATE,  /* update it in place, keeping its position */
 	STORE_REPLACE, /* replace it, so that it becomes the newest record */
-	STORE_LEAVE,   /* keep the existing record */
+	STORE_IGNORE,   /* keep the existing record */
 };
 
 #define STORE_COLUMNS_MAX 16
@@ -58,7 +58,7 @@ extern const struct store_table store_paths;
 extern const struct store_table store_map_targets;
 extern const struct store_table store_map_luns;
 extern const struct store_table store_bindings;
-extern const struct store_table store_units;
+extern const struct store_table store_luns;
 extern const struct store_table store_chap_memory;
 extern const struct store_table store_session_numbers;
 extern const struct store_table store_spellings;

@@ -38,14 +38,14 @@ struct store {
 	char state_dir[PATH_SIZE];
 	uint64_t next_login_id;
 	bool was_copied;
-	bool on_trial; /* was newer than the backup at startup, and has not been backed up since */
+	bool keep_old_backup; /* was newer than the backup at startup, and has not been backed up since */
 
 	/* Main loop thread only, except that the pool owns ->batch while the job runs. */
 	struct pool *pool;
-	struct pool_job copy_job;
-	bool copy_under_way;
+	struct pool_job backup_job;
+	bool backup_running;
 	struct pool_job job;
-	bool job_under_way;
+	bool job_running;
 	struct list waiting; /* submissions for the next job */
 	struct list batch;   /* submissions that the current job commits together */
 };
@@ -80,7 +80,7 @@ static int check_integrity(sqlite3 *database, struct fault *fault)
 		return sql_fault(database, fault);
 	snprintf(text, sizeof(text), "%s", (const char *)sqlite3_column_text(sql.statement, 0));
 	if (strcmp(text, "ok") != 0)
-		return fault_because(fault, CAUSE_STORE_DAMAGED, -EUCLEAN,
+		return fault_set_cause(fault, CAUSE_STORE_DAMAGED, -EUCLEAN,
 				     "state database: is damaged: %s", text);
 	return 0;
 }
@@ -110,12 +110,12 @@ static int read_machine(sqlite3 *database, struct machine *out, struct fault *fa
 /*
  * In a copied database, the ISIDs and the nexuses with in-flight writes belong to the other host.
  */
-static int forget_sessions(sqlite3 *database, const struct machine *here, struct fault *fault)
+static int discard_sessions(sqlite3 *database, const struct machine *here, struct fault *fault)
 {
 	uint32_t host_random;
 	char text[160];
 
-	if (machine_draw(here, &host_random) < 0)
+	if (machine_isid_random(here, &host_random) < 0)
 		return fault_set(fault, -EIO, "state database: no random bytes");
 	snprintf(text, sizeof(text),
 		 "DELETE FROM isids; DELETE FROM open_nexuses; DELETE FROM session_numbers; "
@@ -138,11 +138,11 @@ static int disown_keys(sqlite3 *database, struct fault *fault)
 		 "UPDATE reservations SET intent = %d WHERE intent IN (%d, %d); "
 		 "UPDATE reservations SET key = zeroblob(8), confirmed = 0 WHERE intent = %d; "
 		 "UPDATE reservations SET old_key = zeroblob(8)",
-		 DSM_RESERVATION_TWIN, DSM_RESERVATION_IN, DSM_RESERVATION_LOST, DSM_RESERVATION_OUT);
+		 DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_IN, DSM_RESERVATION_LOST, DSM_RESERVATION_OUT);
 	return sql_execute(database, text, fault);
 }
 
-static int keep_machine(sqlite3 *database, const struct machine *here, struct fault *fault)
+static int save_machine(sqlite3 *database, const struct machine *here, struct fault *fault)
 {
 	char text[200];
 
@@ -156,8 +156,8 @@ static int change_machine(sqlite3 *database, const struct machine *here, bool wa
 {
 	if (sql_execute(database, "BEGIN IMMEDIATE", fault) < 0)
 		return fault->code;
-	if ((was_copied && (forget_sessions(database, here, fault) < 0 || disown_keys(database, fault) < 0)) ||
-	    keep_machine(database, here, fault) < 0) {
+	if ((was_copied && (discard_sessions(database, here, fault) < 0 || disown_keys(database, fault) < 0)) ||
+	    save_machine(database, here, fault) < 0) {
 		sql_execute(database, "ROLLBACK", NULL);
 		return fault->code;
 	}
@@ -188,11 +188,11 @@ static int check_machine(struct store *store, const struct machine *here, struct
 	return store->was_copied ? code : 0;
 }
 
-static int check_or_mend(sqlite3 *database, struct fault *fault)
+static int check_or_repair(sqlite3 *database, struct fault *fault)
 {
 	if (check_integrity(database, fault) == 0)
 		return 0;
-	return store_mend(database, check_integrity, fault);
+	return store_repair(database, check_integrity, fault);
 }
 
 static int set_up(struct store *store, const struct machine *machine, struct fault *fault)
@@ -210,7 +210,7 @@ static int set_up(struct store *store, const struct machine *machine, struct fau
 			"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; "
 			"PRAGMA foreign_keys = ON; BEGIN EXCLUSIVE; COMMIT",
 			fault) < 0 ||
-	    check_or_mend(database, fault) < 0 || store_migrate(database, machine, fault) < 0 ||
+	    check_or_repair(database, fault) < 0 || store_migrate(database, machine, fault) < 0 ||
 	    check_machine(store, machine, fault) < 0 ||
 	    /* Update the file header for store_check_version() in another pathd. */
 	    sql_execute(database, "PRAGMA wal_checkpoint", fault) < 0 ||
@@ -234,12 +234,12 @@ static int open_database(const char *state_dir, const struct machine *machine, s
 		return fault_set(fault, -ENAMETOOLONG, "%s: is too long", state_dir);
 	snprintf(store->state_dir, sizeof(store->state_dir), "%s", state_dir);
 	/* A new, empty database would readmit a fenced node and soon overwrite the backup. */
-	if (store_copy_outlived(state_dir))
+	if (store_backup_is_orphaned(state_dir))
 		return fault_set(fault, -EUCLEAN,
 				 "%s: is gone or empty, but its copy is there; who wants to begin anew "
 				 "removes pathd.db.copy, too",
 				 path);
-	store->on_trial = store_copy_is_behind(state_dir);
+	store->keep_old_backup = store_backup_is_stale(state_dir);
 	if (make_file(state_dir, path, fault) < 0)
 		return fault->code;
 	if (sqlite3_open_v2(path, &store->database, SQLITE_OPEN_READWRITE, NULL) != SQLITE_OK) {
@@ -255,14 +255,14 @@ int store_open_on(const char *state_dir, const struct machine *machine, struct s
 		  struct fault *fault)
 {
 	cleanup(store_closep) struct store *store = calloc(1, sizeof(*store));
-	struct fault unasked;
+	struct fault ignored;
 
 	if (!store)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	list_init(&store->waiting);
 	list_init(&store->batch);
-	if (open_database(state_dir, machine, store, fault ? fault : &unasked) < 0)
-		return fault ? fault->code : unasked.code;
+	if (open_database(state_dir, machine, store, fault ? fault : &ignored) < 0)
+		return fault ? fault->code : ignored.code;
 	*out = take(store);
 	return 0;
 }
@@ -289,7 +289,7 @@ void store_close(struct store *store)
 {
 	if (!store)
 		return;
-	assert(!store->job_under_way && !store->copy_under_way);
+	assert(!store->job_running && !store->backup_running);
 	free_submissions(&store->waiting);
 	sqlite3_close(store->database);
 	free(store);
@@ -297,8 +297,8 @@ void store_close(struct store *store)
 
 int store_load(struct store *store, struct store_image *out, struct fault *fault)
 {
-	struct fault unasked;
-	const int result = store_read_records(store->database, out, fault ? fault : &unasked);
+	struct fault ignored;
+	const int result = store_read_records(store->database, out, fault ? fault : &ignored);
 
 	if (result < 0)
 		store_image_free(out);
@@ -325,10 +325,10 @@ int store_apply(struct store *store, const struct store_change *changes, size_t 
 		struct fault *fault)
 {
 	sqlite3 *database = store->database;
-	struct fault unasked;
+	struct fault ignored;
 
 	if (!fault)
-		fault = &unasked;
+		fault = &ignored;
 	if (sql_execute(database, "BEGIN IMMEDIATE", fault) < 0)
 		return fault->code;
 	if (change_all(database, changes, count, fault) < 0) {
@@ -381,7 +381,7 @@ static void run_batch(struct pool_job *job)
 	 * After a full disk or an I/O error, SQLite has already rolled back the whole transaction.
 	 */
 	if (sqlite3_get_autocommit(store->database)) {
-		fault_because(&fault, CAUSE_STORE_FAILED, -EIO,
+		fault_set_cause(&fault, CAUSE_STORE_FAILED, -EIO,
 			      "state database: the disk is full or failed");
 		fail_batch(store, &fault);
 	} else if (commit(store->database, &fault) < 0) {
@@ -392,7 +392,7 @@ static void run_batch(struct pool_job *job)
 static void start_batch(struct store *store)
 {
 	list_splice(&store->batch, &store->waiting);
-	store->job_under_way = true;
+	store->job_running = true;
 	pool_submit(store->pool, &store->job);
 }
 
@@ -411,7 +411,7 @@ static void on_batch_done(struct pool_job *job)
 			submission->done(submission->owner, submission->code, &submission->fault);
 		free(submission);
 	}
-	store->job_under_way = false;
+	store->job_running = false;
 	if (!list_empty(&store->waiting))
 		start_batch(store);
 }
@@ -421,54 +421,54 @@ bool store_was_copied(const struct store *store)
 	return store->was_copied;
 }
 
-static void run_copy(struct pool_job *job)
+static void run_backup(struct pool_job *job)
 {
-	struct store *store = container_of(job, struct store, copy_job);
+	struct store *store = container_of(job, struct store, backup_job);
 	struct fault fault = { 0 };
 
 	/* On failure the previous backup remains. The next change reports a full or failed disk. */
-	store_copy_write(store->database, store->state_dir, &fault);
+	store_backup_write(store->database, store->state_dir, &fault);
 }
 
-static void on_copied(struct pool_job *job)
+static void on_backup_done(struct pool_job *job)
 {
-	container_of(job, struct store, copy_job)->copy_under_way = false;
+	container_of(job, struct store, backup_job)->backup_running = false;
 }
 
-void store_keep_copy(struct store *store)
+void store_backup(struct store *store)
 {
-	if (store->copy_under_way)
+	if (store->backup_running)
 		return;
-	store->on_trial = false;
-	store->copy_under_way = true;
-	pool_submit(store->pool, &store->copy_job);
+	store->keep_old_backup = false;
+	store->backup_running = true;
+	pool_submit(store->pool, &store->backup_job);
 }
 
-void store_keep_last_copy(struct store *store)
+void store_backup_at_exit(struct store *store)
 {
 	struct fault fault = { 0 };
 
-	assert(!store->job_under_way && !store->copy_under_way);
-	if (store->on_trial ||
-	    (sqlite3_total_changes(store->database) == 0 && store_has_copy(store->state_dir)))
+	assert(!store->job_running && !store->backup_running);
+	if (store->keep_old_backup ||
+	    (sqlite3_total_changes(store->database) == 0 && store_has_backup(store->state_dir)))
 		return;
 	/*
 	 * Checkpoint first. Closing would otherwise do it and make the database newer than its
 	 * backup.
 	 */
 	if (sql_execute(store->database, "PRAGMA wal_checkpoint(TRUNCATE)", &fault) == 0)
-		store_copy_write(store->database, store->state_dir, &fault);
+		store_backup_write(store->database, store->state_dir, &fault);
 }
 
 void store_attach(struct store *store, struct pool *pool)
 {
-	store->copy_job.run = run_copy;
-	store->copy_job.done = on_copied;
-	store->copy_job.lane = POOL_LANE_STORE;
+	store->backup_job.run = run_backup;
+	store->backup_job.done = on_backup_done;
+	store->backup_job.lane = POOL_QUEUE_STORE;
 	store->pool = pool;
 	store->job.run = run_batch;
 	store->job.done = on_batch_done;
-	store->job.lane = POOL_LANE_STORE;
+	store->job.lane = POOL_QUEUE_STORE;
 }
 
 int store_submit(struct store *store, const struct store_change *changes, size_t count,
@@ -485,7 +485,7 @@ int store_submit(struct store *store, const struct store_change *changes, size_t
 	submission->done = done;
 	submission->owner = owner;
 	list_append(&store->waiting, &submission->node);
-	if (!store->job_under_way)
+	if (!store->job_running)
 		start_batch(store);
 	return 0;
 }

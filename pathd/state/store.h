@@ -200,7 +200,7 @@ struct store_binding {
 };
 
 /** A LUN that was explicitly attached or detached. Key: target name and LUN. */
-struct store_unit {
+struct store_lun {
 	char target_name[ISCSI_NAME_SIZE];
 	uint32_t lun;               /* plain LUN number, not SAM-encoded */
 	char wwid[STORE_WWID_SIZE]; /* WWID at that time; "": not seen yet */
@@ -244,11 +244,11 @@ struct store_keys {
 };
 
 enum store_fence_state {
-	STORE_FENCE_OPEN,     /* must be executed before the LUN is used again */
+	STORE_FENCE_PENDING,     /* must be executed before the LUN is used again */
 	STORE_FENCE_DONE,
-	STORE_FENCE_SUFFERED, /* this node was fenced by another node */
-	STORE_FENCE_OVER,     /* the fenced node has been readmitted */
-	STORE_FENCE_GIVEN_UP, /* an administrator withdrew a pending fence */
+	STORE_FENCE_BY_PEER, /* this node was fenced by another node */
+	STORE_FENCE_LIFTED,     /* the fenced node has been readmitted */
+	STORE_FENCE_CANCELLED, /* an administrator withdrew a pending fence */
 };
 
 /** The most recent fence of one node on one LUN. Key: wwid and ->victim. */
@@ -257,10 +257,10 @@ struct store_fence {
 	uint64_t victim; /* key of the node being fenced */
 	enum store_fence_state state;
 	char who[64];        /* requester; BY_PEER: the nodes registered at that time */
-	uint64_t ordered_us; /* Unix time; BY_PEER: when it was detected */
+	uint64_t requested_us; /* Unix time; BY_PEER: when it was detected */
 	uint64_t ended_us;   /* 0: not finished yet */
 	bool met;            /* the fenced node's key was registered */
-	enum dsm_reservation_ending ending; /* how its commands were aborted */
+	enum dsm_reservation_abort_method ending; /* how its commands were aborted */
 	char result[160];    /* human-readable */
 	struct store_keys before;
 	struct store_keys after;
@@ -314,7 +314,7 @@ int store_check_version(const char *state_dir, struct fault *fault);
 bool store_was_copied(const struct store *store);
 
 /** store_backup - refresh the backup of the database in the pool. Never blocks. */
-void store_keep_copy(struct store *store);
+void store_backup(struct store *store);
 
 /**
  * store_backup_at_exit - refresh the backup during a clean shutdown, after pool_free().
@@ -324,10 +324,10 @@ void store_keep_copy(struct store *store);
  * state might make the daemon fail some time after every start, and this run may only have been
  * stopped before it did.
  */
-void store_keep_last_copy(struct store *store);
+void store_backup_at_exit(struct store *store);
 
 /** store_restore_hint - write a hint on how to recover from a corrupt database to @text. */
-void store_copy_hint(const char *state_dir, char *text, size_t size);
+void store_restore_hint(const char *state_dir, char *text, size_t size);
 
 /**
  * store_restore - replace the database with its backup.
@@ -374,7 +374,7 @@ struct store_image {
 	size_t map_lun_count;
 	struct store_binding *bindings;
 	size_t binding_count;
-	struct store_unit *units;
+	struct store_lun *units;
 	size_t unit_count;
 	struct store_chap_memory *chap_memory;
 	size_t chap_memory_count;
@@ -425,8 +425,8 @@ enum store_change_kind {
 	STORE_PUT_MAP_LUN,         /* -ENOENT as above */
 	STORE_PUT_BINDING,         /* -ENOENT as above */
 	STORE_REMOVE_BINDING,
-	STORE_PUT_UNIT,
-	STORE_REMOVE_UNIT,         /* key fields of .unit */
+	STORE_PUT_LUN,
+	STORE_REMOVE_LUN,         /* key fields of .unit */
 	STORE_PUT_CHAP_MEMORY,
 	STORE_PUT_SESSION_NUMBER,
 	STORE_PUT_SPELLING,
@@ -453,7 +453,7 @@ struct store_change {
 		struct store_map_target map_target;
 		struct store_map_lun map_lun;
 		struct store_binding binding;
-		struct store_unit unit;
+		struct store_lun unit;
 		struct store_chap_memory chap_memory;
 		struct store_session_number session_number;
 		struct store_spelling spelling;

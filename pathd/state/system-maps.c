@@ -65,19 +65,19 @@ static void add_below(const char *device, unsigned int layer, struct system_maps
 	globfree(&below);
 }
 
-static bool is_within(const char *folder, const char *mount_point)
+static bool is_within(const char *dir, const char *mount_point)
 {
 	const size_t length = strlen(mount_point);
 
-	return strncmp(folder, mount_point, length) == 0 &&
-	       (length == 1 || folder[length] == '/' || folder[length] == '\0');
+	return strncmp(dir, mount_point, length) == 0 &&
+	       (length == 1 || dir[length] == '/' || dir[length] == '\0');
 }
 
 /*
  * Find the sysfs directory of a mount's device. btrfs reports an anonymous device number (major 0),
  * so use the mount source instead.
  */
-static void name_device(const char *root, const char *numbers, const char *line, char device[PATH_MAX])
+static void device_sysfs_dir(const char *root, const char *numbers, const char *line, char device[PATH_MAX])
 {
 	const char *rest = strstr(line, " - ");
 	cleanup(freep) char *node = NULL;
@@ -93,27 +93,27 @@ static void name_device(const char *root, const char *numbers, const char *line,
 }
 
 /* ID PARENT MAJOR:MINOR ROOT WHERE OPTIONS … - TYPE SOURCE OPTIONS. Source: proc_pid_mountinfo(5). */
-static bool find_device(const char *root, const char *folder, char device[PATH_MAX])
+static bool find_device(const char *root, const char *dir, char device[PATH_MAX])
 {
 	cleanup(fclosep) FILE *file = open_file("%s/proc/self/mountinfo", root);
 	cleanup(freep) char *line = NULL;
 	char numbers[32], where[256];
-	size_t room = 0, longest = 0;
+	size_t capacity = 0, longest = 0;
 
-	while (file && getline(&line, &room, file) > 0)
+	while (file && getline(&line, &capacity, file) > 0)
 		if (sscanf(line, "%*s %*s %31s %*s %255s", numbers, where) == 2 &&
-		    strlen(where) >= longest && is_within(folder, where)) {
+		    strlen(where) >= longest && is_within(dir, where)) {
 			longest = strlen(where);
-			name_device(root, numbers, line, device);
+			device_sysfs_dir(root, numbers, line, device);
 		}
 	return longest > 0;
 }
 
-void system_maps_add(const char *root, const char *folder, struct system_maps *maps)
+void system_maps_add(const char *root, const char *dir, struct system_maps *maps)
 {
-	cleanup(freep) char *real = *root ? NULL : realpath(folder, NULL);
+	cleanup(freep) char *real = *root ? NULL : realpath(dir, NULL);
 	char device[PATH_MAX];
 
-	if (find_device(root, real ? real : folder, device))
+	if (find_device(root, real ? real : dir, device))
 		add_below(device, 0, maps);
 }

@@ -24,7 +24,7 @@ struct system_maps {
  *
  * Blocks. A device whose sysfs entries cannot be read is assumed not to be on a map.
  */
-void system_maps_add(const char *root, const char *folder, struct system_maps *maps);
+void system_maps_add(const char *root, const char *dir, struct system_maps *maps);
 
 /** system_maps_have - return whether @wwid is in @maps. NULL is treated as an empty set. */
 bool system_maps_have(const struct system_maps *maps, const char *wwid);

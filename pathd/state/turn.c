@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 
-void loop_first(void)
+void thread_set_background(void)
 {
 	const struct sched_param background = { .sched_priority = BACKGROUND_PRIORITY };
 

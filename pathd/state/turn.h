@@ -7,7 +7,7 @@
 #include <systemd/sd-event.h>
 #include <time.h>
 
-#define LOOP_TURN_MS 5
+#define TIME_SLICE_MS 5
 
 /**
  * time_slice_expired - return whether this event loop iteration has used up its time slice.
@@ -15,22 +15,22 @@
  * Long work, such as handling the events of a thousand paths, then defers the rest to a later
  * iteration. Other event sources run in between, so status queries still get a reply.
  */
-static inline bool loop_turn_over(struct sd_event *event)
+static inline bool time_slice_expired(struct sd_event *event)
 {
-	const uint64_t turn_us = LOOP_TURN_MS * 1000;
+	const uint64_t slice_us = TIME_SLICE_MS * 1000;
 	uint64_t began_us = 0;
 	struct timespec now;
 
 	sd_event_now(event, CLOCK_MONOTONIC, &began_us);
 	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 > began_us + turn_us;
+	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000 > began_us + slice_us;
 }
 
 #define LOOP_PRIORITY 2       /* SCHED_RR: the main loop and threads that must not be delayed */
 #define BACKGROUND_PRIORITY 1 /* SCHED_RR: threads whose work can wait until the main loop sleeps */
 
 /** thread_set_background - lower the calling thread to BACKGROUND_PRIORITY if it uses SCHED_RR. */
-void loop_first(void);
+void thread_set_background(void);
 
 /**
  * loop_add_work - add an event source for work that can span many event loop iterations.

@@ -17,33 +17,33 @@
 
 static const struct {
 	const char *prefix;
-	enum wish_kind kind;
+	enum config_object_kind kind;
 } sections[] = {
-	{ "portal ", WISH_PORTAL },
-	{ "isns ", WISH_ISNS },
-	{ "login ", WISH_LOGIN },
-	{ "map ", WISH_MAP },
-	{ "unit ", WISH_UNIT },
+	{ "portal ", CONFIG_OBJECT_PORTAL },
+	{ "isns ", CONFIG_OBJECT_ISNS },
+	{ "login ", CONFIG_OBJECT_LOGIN },
+	{ "map ", CONFIG_OBJECT_MAP },
+	{ "unit ", CONFIG_OBJECT_LUN },
 };
 
-static const char *kind_name(enum wish_kind kind)
+static const char *kind_name(enum config_object_kind kind)
 {
 	switch (kind) {
-	case WISH_PORTAL:
+	case CONFIG_OBJECT_PORTAL:
 		return "portal";
-	case WISH_ISNS:
+	case CONFIG_OBJECT_ISNS:
 		return "isns";
-	case WISH_LOGIN:
+	case CONFIG_OBJECT_LOGIN:
 		return "login";
-	case WISH_MAP:
+	case CONFIG_OBJECT_MAP:
 		return "map";
-	case WISH_UNIT:
+	case CONFIG_OBJECT_LUN:
 		return "unit";
 	}
 	return "";
 }
 
-bool wish_is_section(const char *section)
+bool config_object_is_section(const char *section)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
 		if (strncmp(section, sections[i].prefix, strlen(sections[i].prefix)) == 0)
@@ -53,64 +53,64 @@ bool wish_is_section(const char *section)
 
 /* ---- the list ---- */
 
-const struct wish *wishes_find(const struct wishes *wishes, enum wish_kind kind, const char *name)
+const struct config_object *config_objects_find(const struct config_objects *config_objects, enum config_object_kind kind, const char *name)
 {
-	for (size_t i = 0; i < wishes->count; i++)
-		if (wishes->all[i].kind == kind && strcmp(wishes->all[i].name, name) == 0)
-			return &wishes->all[i];
+	for (size_t i = 0; i < config_objects->count; i++)
+		if (config_objects->all[i].kind == kind && strcmp(config_objects->all[i].name, name) == 0)
+			return &config_objects->all[i];
 	return NULL;
 }
 
-static void name_unit(const char *target, uint32_t lun, char name[WISH_NAME_SIZE])
+static void format_lun_name(const char *target, uint32_t lun, char name[CONFIG_OBJECT_NAME_SIZE])
 {
-	snprintf(name, WISH_NAME_SIZE, "%s %u", target, lun);
+	snprintf(name, CONFIG_OBJECT_NAME_SIZE, "%s %u", target, lun);
 }
 
-const struct wish *wishes_find_unit(const struct wishes *wishes, const char *target, uint32_t lun)
+const struct config_object *config_objects_find_lun(const struct config_objects *config_objects, const char *target, uint32_t lun)
 {
-	char name[WISH_NAME_SIZE];
+	char name[CONFIG_OBJECT_NAME_SIZE];
 
-	name_unit(target, lun, name);
-	return wishes_find(wishes, WISH_UNIT, name);
+	format_lun_name(target, lun, name);
+	return config_objects_find(config_objects, CONFIG_OBJECT_LUN, name);
 }
 
-bool wishes_give_name(const struct wishes *wishes, const char *name)
+bool config_objects_has_map_name(const struct config_objects *config_objects, const char *name)
 {
-	for (size_t i = 0; i < wishes->count; i++)
-		if (strcmp(wishes->all[i].map.name, name) == 0)
+	for (size_t i = 0; i < config_objects->count; i++)
+		if (strcmp(config_objects->all[i].map.name, name) == 0)
 			return true;
 	return false;
 }
 
-static void clear(struct wish *wish)
+static void clear(struct config_object *wish)
 {
 	free(wish->login.portals);
 	free(wish->login.from);
 }
 
-void wishes_keep_only(struct wishes *wishes, enum wish_kind kind)
+void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind)
 {
 	size_t kept = 0;
 
-	for (size_t i = 0; i < wishes->count; i++)
-		if (wishes->all[i].kind == kind)
-			wishes->all[kept++] = wishes->all[i];
+	for (size_t i = 0; i < config_objects->count; i++)
+		if (config_objects->all[i].kind == kind)
+			config_objects->all[kept++] = config_objects->all[i];
 		else
-			clear(&wishes->all[i]);
-	wishes->count = kept;
+			clear(&config_objects->all[i]);
+	config_objects->count = kept;
 }
 
-void wishes_free(struct wishes *wishes)
+void config_objects_free(struct config_objects *config_objects)
 {
-	for (size_t i = 0; i < wishes->count; i++)
-		clear(&wishes->all[i]);
-	free(wishes->all);
-	*wishes = (struct wishes){ 0 };
+	for (size_t i = 0; i < config_objects->count; i++)
+		clear(&config_objects->all[i]);
+	free(config_objects->all);
+	*config_objects = (struct config_objects){ 0 };
 }
 
 /* ---- names ---- */
 
-static int read_portal(const char *text, bool isns, char out[WISH_NAME_SIZE], struct fault *fault)
+static int parse_portal_name(const char *text, bool isns, char out[CONFIG_OBJECT_NAME_SIZE], struct fault *fault)
 {
 	char name[ISCSI_ADDRESS_TEXT_SIZE];
 	struct iscsi_address address;
@@ -121,25 +121,25 @@ static int read_portal(const char *text, bool isns, char out[WISH_NAME_SIZE], st
 	if (address.has_tag)
 		return fault_set(fault, -EINVAL, "a portal that is asked has no group tag");
 	iscsi_address_format(&address, false, name);
-	if (strlen(name) >= WISH_NAME_SIZE)
+	if (strlen(name) >= CONFIG_OBJECT_NAME_SIZE)
 		return fault_set(fault, -EINVAL, "the address is too long");
 	strcpy(out, name);
 	return 0;
 }
 
-static int read_unit(const char *text, char out[WISH_NAME_SIZE], struct fault *fault)
+static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], struct fault *fault)
 {
 	const size_t length = strcspn(text, " \t");
 	const char *digits = text + length + strspn(text + length, " \t");
 	const unsigned long lun = strtoul(digits, NULL, 10);
-	char spelling[WISH_NAME_SIZE], target[ISCSI_NAME_SIZE];
+	char spelling[CONFIG_OBJECT_NAME_SIZE], target[ISCSI_NAME_SIZE];
 
 	if (!*digits || digits[strspn(digits, "0123456789")] || lun > SCSI_LUN_NUMBER_MAX)
 		return fault_set(fault, -EINVAL, "must be a target and a LUN, 0 to %d", SCSI_LUN_NUMBER_MAX);
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)length, text);
 	if (iscsi_target_fold(spelling, target, fault) < 0)
 		return fault->code;
-	name_unit(target, (uint32_t)lun, out);
+	format_lun_name(target, (uint32_t)lun, out);
 	return 0;
 }
 
@@ -147,32 +147,32 @@ static int read_unit(const char *text, char out[WISH_NAME_SIZE], struct fault *f
  * Return whether @wwid is an NAA or EUI-64 identifier. Labels and arrays also print these in upper
  * case. Other WWIDs are case-sensitive text.
  */
-static bool is_number(const char *wwid)
+static bool is_hex_wwid(const char *wwid)
 {
 	return (*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
 }
 
-static int read_name(struct wish *wish, const char *text, struct fault *fault)
+static int parse_name(struct config_object *wish, const char *text, struct fault *fault)
 {
 	char target[ISCSI_NAME_SIZE];
 
 	switch (wish->kind) {
-	case WISH_PORTAL:
-	case WISH_ISNS:
-		return read_portal(text, wish->kind == WISH_ISNS, wish->name, fault);
-	case WISH_LOGIN:
+	case CONFIG_OBJECT_PORTAL:
+	case CONFIG_OBJECT_ISNS:
+		return parse_portal_name(text, wish->kind == CONFIG_OBJECT_ISNS, wish->name, fault);
+	case CONFIG_OBJECT_LOGIN:
 		if (iscsi_target_fold(text, target, fault) < 0)
 			return fault->code;
 		memcpy(wish->name, target, strlen(target) + 1);
 		snprintf(wish->login.spelling, sizeof(wish->login.spelling), "%s", text);
 		return 0;
-	case WISH_UNIT:
-		return read_unit(text, wish->name, fault);
-	case WISH_MAP:
+	case CONFIG_OBJECT_LUN:
+		return parse_lun_name(text, wish->name, fault);
+	case CONFIG_OBJECT_MAP:
 		if (strlen(text) >= STORE_WWID_SIZE || text[strcspn(text, " \t\"")])
 			return fault_set(fault, -EINVAL, "must be the identity that `pathctl map show` shows");
 		strcpy(wish->name, text);
-		if (is_number(text))
+		if (is_hex_wwid(text))
 			for (char *c = wish->name; *c; c++)
 				*c = (char)tolower((unsigned char)*c);
 		return 0;
@@ -180,36 +180,36 @@ static int read_name(struct wish *wish, const char *text, struct fault *fault)
 	return 0;
 }
 
-int wishes_add(struct wishes *wishes, const char *section, const char *file, unsigned int line,
+int config_objects_add(struct config_objects *config_objects, const char *section, const char *file, unsigned int line,
 	       struct fault *fault)
 {
-	const struct wish *other;
-	struct wish *grown;
-	struct wish *wish;
+	const struct config_object *other;
+	struct config_object *grown;
+	struct config_object *wish;
 	size_t i = 0;
 
-	if (wishes->count == WISHES_MAX)
-		return fault_set(fault, -EINVAL, "more than %d portals, logins and maps", WISHES_MAX);
-	grown = reallocarray(wishes->all, wishes->count + 1, sizeof(*grown));
+	if (config_objects->count == CONFIG_OBJECTS_MAX)
+		return fault_set(fault, -EINVAL, "more than %d portals, logins and maps", CONFIG_OBJECTS_MAX);
+	grown = reallocarray(config_objects->all, config_objects->count + 1, sizeof(*grown));
 	if (!grown)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	wishes->all = grown;
+	config_objects->all = grown;
 	while (strncmp(section, sections[i].prefix, strlen(sections[i].prefix)) != 0)
 		i++;
-	wish = &wishes->all[wishes->count];
-	*wish = (struct wish){ .kind = sections[i].kind, .line = line };
-	snprintf(wish->file, sizeof(wish->file), "%.*s", WISH_FILE_SIZE - 1, file);
-	if (wish->kind == WISH_MAP)
+	wish = &config_objects->all[config_objects->count];
+	*wish = (struct config_object){ .kind = sections[i].kind, .line = line };
+	snprintf(wish->file, sizeof(wish->file), "%.*s", CONFIG_OBJECT_FILE_SIZE - 1, file);
+	if (wish->kind == CONFIG_OBJECT_MAP)
 		wish->map.config.no_path = PLANE_NO_PATH_TIMEOUT;
 	section += strlen(sections[i].prefix);
 	section += strspn(section, " \t");
-	if (read_name(wish, section, fault) < 0)
+	if (parse_name(wish, section, fault) < 0)
 		return fault_prefix(fault, "[%s %.60s]", kind_name(wish->kind), section);
-	other = wishes_find(wishes, wish->kind, wish->name);
+	other = config_objects_find(config_objects, wish->kind, wish->name);
 	if (other)
 		return fault_set(fault, -EEXIST, "[%s %s]: stands in %s:%u, too", kind_name(wish->kind),
 				 wish->name, other->file, other->line);
-	wishes->count++;
+	config_objects->count++;
 	return 0;
 }
 
@@ -259,7 +259,7 @@ static int set_text(const char *key, const char *value, char *field, size_t size
 	return 0;
 }
 
-static int add_portal(struct wish_login *login, const char *value, struct fault *fault)
+static int add_portal(struct config_object_login *login, const char *value, struct fault *fault)
 {
 	struct iscsi_address *grown;
 	struct iscsi_address address;
@@ -274,14 +274,14 @@ static int add_portal(struct wish_login *login, const char *value, struct fault 
 	return 0;
 }
 
-static int add_from(struct wish_login *login, const char *value, struct fault *fault)
+static int add_from(struct config_object_login *login, const char *value, struct fault *fault)
 {
 	char(*grown)[PLANE_FROM_SIZE];
 
 	if (strcmp(value, "all") != 0 && interface_check(value, fault) < 0)
 		return fault_prefix(fault, "from");
-	if (login->from_count == WISH_FROM_MAX)
-		return fault_set(fault, -EINVAL, "from=%s: more than %d interfaces", value, WISH_FROM_MAX);
+	if (login->from_count == CONFIG_OBJECT_FROM_MAX)
+		return fault_set(fault, -EINVAL, "from=%s: more than %d interfaces", value, CONFIG_OBJECT_FROM_MAX);
 	grown = reallocarray(login->from, login->from_count + 1, sizeof(*grown));
 	if (!grown)
 		return fault_set(fault, -ENOMEM, "out of memory");
@@ -297,7 +297,7 @@ static int set_flag(const char *key, const char *value, bool *out, struct fault 
 	return 0;
 }
 
-static int unknown_option(const struct wish *wish, const char *key, struct fault *fault)
+static int unknown_option(const struct config_object *wish, const char *key, struct fault *fault)
 {
 	char others[200] = "";
 
@@ -308,13 +308,13 @@ static int unknown_option(const struct wish *wish, const char *key, struct fault
 			 "%s: unknown option of [%s %.60s]; there are %suser, secret-file, one-way, "
 			 "target-user, target-secret-file%s",
 			 key, kind_name(wish->kind), wish->name,
-			 wish->kind == WISH_LOGIN ? "portal, from, sessions, " : "", others);
+			 wish->kind == CONFIG_OBJECT_LOGIN ? "portal, from, sessions, " : "", others);
 }
 
-static int set_login(struct wish *wish, const char *key, const char *value, struct fault *fault)
+static int set_login(struct config_object *wish, const char *key, const char *value, struct fault *fault)
 {
 	static const struct login_option sessions = { .option = "sessions", .least = 1, .most = 1024 };
-	struct wish_login *login = &wish->login;
+	struct config_object_login *login = &wish->login;
 	const bool absolute = value[0] == '/';
 	struct login_values count = { 0 };
 
@@ -334,11 +334,11 @@ static int set_login(struct wish *wish, const char *key, const char *value, stru
 				fault);
 	if (strcmp(key, "one-way") == 0)
 		return set_flag(key, value, &login->one_way, fault);
-	if (wish->kind == WISH_LOGIN && strcmp(key, "portal") == 0)
+	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
 		return add_portal(login, value, fault);
-	if (wish->kind == WISH_LOGIN && strcmp(key, "from") == 0)
+	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "from") == 0)
 		return add_from(login, value, fault);
-	if (wish->kind == WISH_LOGIN && strcmp(key, sessions.option) == 0) {
+	if (wish->kind == CONFIG_OBJECT_LOGIN && strcmp(key, sessions.option) == 0) {
 		if (set_value(&count, &sessions, value, fault) < 0)
 			return fault->code;
 		login->sessions = count.values[0];
@@ -354,7 +354,7 @@ static const char *const timer_keys[] = {
 	"verify-interval", "recovery-interval", "retry-count", "retry-interval",
 };
 
-void wish_map_apply_timers(const struct wish_map *map, struct config_map *config)
+void config_object_apply_timers(const struct config_object_map *map, struct config_map *config)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(timer_keys); i++) {
 		const struct option *option = option_find("map", timer_keys[i]);
@@ -365,7 +365,7 @@ void wish_map_apply_timers(const struct wish_map *map, struct config_map *config
 	}
 }
 
-bool wish_map_same_timers(const struct wish_map *a, const struct wish_map *b)
+bool config_object_same_timers(const struct config_object_map *a, const struct config_object_map *b)
 {
 	struct config_map of_a, of_b;
 
@@ -373,12 +373,12 @@ bool wish_map_same_timers(const struct wish_map *a, const struct wish_map *b)
 		return (a ? a->timers : 0) == (b ? b->timers : 0);
 	memset(&of_a, 0, sizeof(of_a));
 	memset(&of_b, 0, sizeof(of_b));
-	wish_map_apply_timers(a, &of_a);
-	wish_map_apply_timers(b, &of_b);
+	config_object_apply_timers(a, &of_a);
+	config_object_apply_timers(b, &of_b);
 	return a->timers == b->timers && memcmp(&of_a, &of_b, sizeof(of_a)) == 0;
 }
 
-static int set_as_for_all(struct wish_map *map, const char *key, const char *value, struct fault *fault)
+static int set_map_option(struct config_object_map *map, const char *key, const char *value, struct fault *fault)
 {
 	struct config scratch = { .map = map->config };
 
@@ -388,7 +388,7 @@ static int set_as_for_all(struct wish_map *map, const char *key, const char *val
 	return 0;
 }
 
-static int set_map(struct wish *wish, const char *key, const char *value, struct fault *fault)
+static int set_map(struct config_object *wish, const char *key, const char *value, struct fault *fault)
 {
 	static const struct {
 		const char *key;
@@ -399,7 +399,7 @@ static int set_map(struct wish *wish, const char *key, const char *value, struct
 		{ "no-path", STORE_MAP_NO_PATH },
 		{ "no-path-timeout", STORE_MAP_NO_PATH },
 	};
-	struct wish_map *map = &wish->map;
+	struct config_object_map *map = &wish->map;
 
 	if (strcmp(key, "name") == 0) {
 		if (!plane_name_is_valid(value))
@@ -419,12 +419,12 @@ static int set_map(struct wish *wish, const char *key, const char *value, struct
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(keys[i].key, key) == 0) {
 			map->specified |= keys[i].field;
-			return set_as_for_all(map, key, value, fault);
+			return set_map_option(map, key, value, fault);
 		}
 	for (size_t i = 0; i < ARRAY_SIZE(timer_keys); i++)
 		if (strcmp(timer_keys[i], key) == 0) {
 			map->timers |= 1U << i;
-			return set_as_for_all(map, key, value, fault);
+			return set_map_option(map, key, value, fault);
 		}
 	return fault_set(fault, -EINVAL,
 			 "%s: unknown option of [map %s]; there are name, use, policy, failback, no-path, "
@@ -432,22 +432,22 @@ static int set_map(struct wish *wish, const char *key, const char *value, struct
 			 key, wish->name);
 }
 
-int wishes_set(struct wishes *wishes, const char *key, const char *value, struct fault *fault)
+int config_objects_set(struct config_objects *config_objects, const char *key, const char *value, struct fault *fault)
 {
-	struct wish *wish = &wishes->all[wishes->count - 1];
+	struct config_object *wish = &config_objects->all[config_objects->count - 1];
 
 	switch (wish->kind) {
-	case WISH_PORTAL:
-	case WISH_LOGIN:
+	case CONFIG_OBJECT_PORTAL:
+	case CONFIG_OBJECT_LOGIN:
 		return set_login(wish, key, value, fault);
-	case WISH_ISNS:
+	case CONFIG_OBJECT_ISNS:
 		return fault_set(fault, -EINVAL, "%s: [isns %.60s] has no options", key, wish->name);
-	case WISH_UNIT:
+	case CONFIG_OBJECT_LUN:
 		if (strcmp(key, "name") != 0)
 			return fault_set(fault, -EINVAL, "%s: unknown option of [unit %.60s]; there is only name",
 					 key, wish->name);
 		break;
-	case WISH_MAP:
+	case CONFIG_OBJECT_MAP:
 		break;
 	}
 	return set_map(wish, key, value, fault);
@@ -455,19 +455,19 @@ int wishes_set(struct wishes *wishes, const char *key, const char *value, struct
 
 /* ---- checks after parsing ---- */
 
-static int fail(const struct wish *wish, struct fault *fault)
+static int fail(const struct config_object *wish, struct fault *fault)
 {
-	struct fault told = *fault;
+	struct fault original = *fault;
 
-	return fault_set(fault, told.code, "[%s %s]: %.300s, %s:%u", kind_name(wish->kind), wish->name,
-			 told.text, wish->file, wish->line);
+	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(wish->kind), wish->name,
+			 original.text, wish->file, wish->line);
 }
 
-int wishes_check(const struct wishes *wishes, struct fault *fault)
+int config_objects_check(const struct config_objects *config_objects, struct fault *fault)
 {
-	for (size_t i = 0; i < wishes->count; i++) {
-		const struct wish *wish = &wishes->all[i];
-		const struct wish_login *login = &wish->login;
+	for (size_t i = 0; i < config_objects->count; i++) {
+		const struct config_object *wish = &config_objects->all[i];
+		const struct config_object_login *login = &wish->login;
 
 		if (!login->secret_file[0] &&
 		    (login->user[0] || login->target_user[0] || login->target_secret_file[0])) {
@@ -480,9 +480,9 @@ int wishes_check(const struct wishes *wishes, struct fault *fault)
 			return fail(wish, fault);
 		}
 		for (size_t j = 0; j < i && wish->map.name[0]; j++)
-			if (strcmp(wish->map.name, wishes->all[j].map.name) == 0) {
+			if (strcmp(wish->map.name, config_objects->all[j].map.name) == 0) {
 				fault_set(fault, -EINVAL, "name=%s: %s:%u gives it to another map",
-					  wish->map.name, wishes->all[j].file, wishes->all[j].line);
+					  wish->map.name, config_objects->all[j].file, config_objects->all[j].line);
 				return fail(wish, fault);
 			}
 	}
@@ -501,13 +501,13 @@ static int read_secret(const char *path, const struct secret_key *key, unsigned 
 	return secret_seal(key, &secret, out, fault);
 }
 
-int wishes_read_secrets(struct wishes *wishes, const struct secret_key *key, unsigned int exceptions,
+int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key, unsigned int exceptions,
 			struct fault *fault)
 {
 	int first = 0;
 
-	for (size_t i = 0; i < wishes->count; i++) {
-		struct wish_login *login = &wishes->all[i].login;
+	for (size_t i = 0; i < config_objects->count; i++) {
+		struct config_object_login *login = &config_objects->all[i].login;
 		struct fault own = { 0 };
 
 		if (read_secret(login->secret_file, key, exceptions, &login->secret, &own) == 0 &&
@@ -517,7 +517,7 @@ int wishes_read_secrets(struct wishes *wishes, const struct secret_key *key, uns
 		memset(&login->secret, 0, sizeof(login->secret));
 		if (first == 0) {
 			*fault = own;
-			first = fail(&wishes->all[i], fault);
+			first = fail(&config_objects->all[i], fault);
 		}
 	}
 	return first;

@@ -16,21 +16,21 @@
 #include "config.h"
 #include "secrets.h"
 
-#define WISH_NAME_SIZE 256
-#define WISH_FILE_SIZE 64
-#define WISHES_MAX 4096 /* our limit */
-#define WISH_FROM_MAX 16 /* our limit: interfaces per login */
+#define CONFIG_OBJECT_NAME_SIZE 256
+#define CONFIG_OBJECT_FILE_SIZE 64
+#define CONFIG_OBJECTS_MAX 4096 /* our limit */
+#define CONFIG_OBJECT_FROM_MAX 16 /* our limit: interfaces per login */
 
-enum wish_kind {
-	WISH_PORTAL, /* discover the targets of a portal */
-	WISH_ISNS,   /* discover targets through an iSNS server */
-	WISH_LOGIN,  /* log in to a target */
-	WISH_MAP,    /* settings for a map */
-	WISH_UNIT,   /* map name for a LUN that first appears at this target and LUN */
+enum config_object_kind {
+	CONFIG_OBJECT_PORTAL, /* discover the targets of a portal */
+	CONFIG_OBJECT_ISNS,   /* discover targets through an iSNS server */
+	CONFIG_OBJECT_LOGIN,  /* log in to a target */
+	CONFIG_OBJECT_MAP,    /* settings for a map */
+	CONFIG_OBJECT_LUN,   /* map name for a LUN that first appears at this target and LUN */
 };
 
 /** Options of a [portal] or [login] section. */
-struct wish_login {
+struct config_object_login {
 	char spelling[ISCSI_NAME_SIZE]; /* target name as written in the file */
 	struct login_values values;
 	char user[ISCSI_CHAP_USER_MAX + 1]; /* "": the initiator name */
@@ -49,7 +49,7 @@ struct wish_login {
 };
 
 /** Options of a [map] section. Unspecified ones keep their global value or that set by command. */
-struct wish_map {
+struct config_object_map {
 	char name[PLANE_NAME_MAX]; /* "": not specified */
 	bool excluded;             /* create no map for this LUN */
 	unsigned int specified;    /* mask of store_map_field */
@@ -57,38 +57,38 @@ struct wish_map {
 	struct config_map config;  /* only the specified members are valid */
 };
 
-struct wish {
-	enum wish_kind kind;
-	char name[WISH_NAME_SIZE]; /* ADDRESS:PORT, normalized target name, WWID, or "TARGET LUN" */
-	char file[WISH_FILE_SIZE]; /* for error messages: "conf.d/storage.conf" */
+struct config_object {
+	enum config_object_kind kind;
+	char name[CONFIG_OBJECT_NAME_SIZE]; /* ADDRESS:PORT, normalized target name, WWID, or "TARGET LUN" */
+	char file[CONFIG_OBJECT_FILE_SIZE]; /* for error messages: "conf.d/storage.conf" */
 	unsigned int line;
-	struct wish_login login;
-	struct wish_map map;
+	struct config_object_login login;
+	struct config_object_map map;
 };
 
-struct wishes {
-	struct wish *all;
+struct config_objects {
+	struct config_object *all;
 	size_t count;
 };
 
 /** config_object_is_section - return whether @section (without brackets) declares an object. */
-bool wish_is_section(const char *section);
+bool config_object_is_section(const char *section);
 
 /**
  * config_objects_add - add the object that @section declares.
  *
  * Returns 0, -EINVAL if its name is invalid, or -EEXIST if it has already been declared.
  */
-int wishes_add(struct wishes *wishes, const char *section, const char *file, unsigned int line,
+int config_objects_add(struct config_objects *config_objects, const char *section, const char *file, unsigned int line,
 	       struct fault *fault);
 
 /** config_objects_set - set an option of the most recently added object. */
-int wishes_set(struct wishes *wishes, const char *key, const char *value, struct fault *fault);
+int config_objects_set(struct config_objects *config_objects, const char *key, const char *value, struct fault *fault);
 
 /**
  * config_objects_check - validate combinations of options. The message in @fault names the file.
  */
-int wishes_check(const struct wishes *wishes, struct fault *fault);
+int config_objects_check(const struct config_objects *config_objects, struct fault *fault);
 
 /**
  * config_objects_read_secrets - read and seal the secret files of all objects. Blocks.
@@ -96,29 +96,29 @@ int wishes_check(const struct wishes *wishes, struct fault *fault);
  *
  * Returns 0 or the first error. After an error it still reads the remaining files.
  */
-int wishes_read_secrets(struct wishes *wishes, const struct secret_key *key, unsigned int exceptions,
+int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key, unsigned int exceptions,
 			struct fault *fault);
 
 /** config_objects_find - look up an object by kind and name. NULL: not found. */
-const struct wish *wishes_find(const struct wishes *wishes, enum wish_kind kind, const char *name);
+const struct config_object *config_objects_find(const struct config_objects *config_objects, enum config_object_kind kind, const char *name);
 
 /**
  * config_objects_find_lun - look up a [unit TARGET LUN] section. NULL: not found.
  * @target: normalized name
  * @lun: plain LUN number, not SAM-encoded
  */
-const struct wish *wishes_find_unit(const struct wishes *wishes, const char *target, uint32_t lun);
+const struct config_object *config_objects_find_lun(const struct config_objects *config_objects, const char *target, uint32_t lun);
 
 /** config_objects_has_map_name - return whether a [map] or [unit] section assigns @name. */
-bool wishes_give_name(const struct wishes *wishes, const char *name);
+bool config_objects_has_map_name(const struct config_objects *config_objects, const char *name);
 
 /** config_object_apply_timers - override the timers in @config with those that @map specifies. */
-void wish_map_apply_timers(const struct wish_map *map, struct config_map *config);
+void config_object_apply_timers(const struct config_object_map *map, struct config_map *config);
 
 /** config_object_same_timers - return whether both specify the same timers. NULL specifies none. */
-bool wish_map_same_timers(const struct wish_map *a, const struct wish_map *b);
+bool config_object_same_timers(const struct config_object_map *a, const struct config_object_map *b);
 
 /** config_objects_keep_only - remove all objects that are not of @kind. */
-void wishes_keep_only(struct wishes *wishes, enum wish_kind kind);
+void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind);
 
-void wishes_free(struct wishes *wishes);
+void config_objects_free(struct config_objects *config_objects);

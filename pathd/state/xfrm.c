@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 #include "pathd/cause.h"
 
-#define ANSWER_BYTES 32768 /* the kernel sends no larger part of a dump */
+#define REPLY_BYTES 32768 /* the kernel sends no larger part of a dump */
 
 /*
  * A new policy replaces an existing one with the same selector, whatever their priorities, and the
@@ -18,9 +18,9 @@
  * it sets the user field. IKE daemons do not set that field, and the kernel ignores it when
  * matching packets.
  */
-#define GUARD_USER 0x70617468
+#define DROP_POLICY_USER 0x70617468
 
-static const struct xfrm_lifetime_cfg for_ever = {
+static const struct xfrm_lifetime_cfg unlimited_lifetime = {
 	.soft_byte_limit = XFRM_INF,
 	.hard_byte_limit = XFRM_INF,
 	.soft_packet_limit = XFRM_INF,
@@ -36,9 +36,9 @@ struct policy {
 
 typedef void (*policy_fn)(void *owner, const struct policy *policy);
 
-static int refuse(struct fault *fault, int code, const char *what)
+static int set_error(struct fault *fault, int code, const char *what)
 {
-	return fault_because(fault, CAUSE_IPSEC_KERNEL, code, "cannot %s: %s", what, strerror(-code));
+	return fault_set_cause(fault, CAUSE_IPSEC_KERNEL, code, "cannot %s: %s", what, strerror(-code));
 }
 
 static xfrm_address_t host_of(const union resolve_address *address)
@@ -95,15 +95,15 @@ static void decode_policy(const struct nlmsghdr *message, struct policy *out)
  */
 static int receive(int fd, policy_fn visit, void *owner)
 {
-	cleanup(freep) struct nlmsghdr *answer = malloc(ANSWER_BYTES);
+	cleanup(freep) struct nlmsghdr *reply = malloc(REPLY_BYTES);
 	struct policy policy;
 
-	while (answer) {
-		ssize_t left = recv(fd, answer, ANSWER_BYTES, 0);
+	while (reply) {
+		ssize_t left = recv(fd, reply, REPLY_BYTES, 0);
 
 		if (left < 0 && errno != EINTR)
 			return -errno;
-		for (struct nlmsghdr *message = answer; left > 0 && NLMSG_OK(message, (size_t)left);
+		for (struct nlmsghdr *message = reply; left > 0 && NLMSG_OK(message, (size_t)left);
 		     message = NLMSG_NEXT(message, left)) {
 			if (message->nlmsg_type == NLMSG_ERROR || message->nlmsg_type == NLMSG_DONE)
 				return *(const int *)NLMSG_DATA(message);
@@ -117,7 +117,7 @@ static int receive(int fd, policy_fn visit, void *owner)
 }
 
 /* Send a request. If @visit is not NULL, it is a dump request and @visit gets each policy. */
-static int talk(uint16_t type, const void *body, size_t size, policy_fn visit, void *owner)
+static int transact(uint16_t type, const void *body, size_t size, policy_fn visit, void *owner)
 {
 	cleanup(closep) int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM);
 	const struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
@@ -139,14 +139,14 @@ static int talk(uint16_t type, const void *body, size_t size, policy_fn visit, v
 
 static int visit_policies(policy_fn visit, void *owner, struct fault *fault)
 {
-	const int code = talk(XFRM_MSG_GETPOLICY, "", 0, visit, owner);
+	const int code = transact(XFRM_MSG_GETPOLICY, "", 0, visit, owner);
 
-	return code < 0 ? refuse(fault, code, "read the kernel's IPsec policies") : 0;
+	return code < 0 ? set_error(fault, code, "read the kernel's IPsec policies") : 0;
 }
 
 /* ---- drop policy ---- */
 
-static int guard(const union resolve_address *portal, uint8_t direction, bool wanted)
+static int set_drop_policy(const union resolve_address *portal, uint8_t direction, bool wanted)
 {
 	const uint8_t bits = portal->any.sa_family == AF_INET6 ? 128 : 32;
 	struct xfrm_userpolicy_info info;
@@ -156,7 +156,7 @@ static int guard(const union resolve_address *portal, uint8_t direction, bool wa
 	memset(&info, 0, sizeof(info)); /* the kernel also compares the padding */
 	info.sel.family = portal->any.sa_family;
 	info.sel.proto = IPPROTO_TCP;
-	info.sel.user = GUARD_USER;
+	info.sel.user = DROP_POLICY_USER;
 	if (direction == XFRM_POLICY_OUT) {
 		info.sel.daddr = host_of(portal);
 		info.sel.prefixlen_d = bits;
@@ -168,27 +168,27 @@ static int guard(const union resolve_address *portal, uint8_t direction, bool wa
 		info.sel.sport = port_of(portal);
 		info.sel.sport_mask = UINT16_MAX;
 	}
-	info.lft = for_ever;
+	info.lft = unlimited_lifetime;
 	info.priority = INT32_MAX;
 	info.dir = direction;
 	info.action = XFRM_POLICY_BLOCK;
 	memset(&id, 0, sizeof(id));
 	memcpy(&id.sel, &info.sel, sizeof(id.sel));
 	id.dir = direction;
-	code = wanted ? talk(XFRM_MSG_NEWPOLICY, &info, sizeof(info), NULL, NULL) :
-			talk(XFRM_MSG_DELPOLICY, &id, sizeof(id), NULL, NULL);
+	code = wanted ? transact(XFRM_MSG_NEWPOLICY, &info, sizeof(info), NULL, NULL) :
+			transact(XFRM_MSG_DELPOLICY, &id, sizeof(id), NULL, NULL);
 	if (code == 0)
 		return 1;
 	return code == (wanted ? -EEXIST : -ENOENT) ? 0 : code;
 }
 
-int xfrm_guard(const union resolve_address *portal, bool wanted, struct fault *fault)
+int xfrm_set_drop_policy(const union resolve_address *portal, bool wanted, struct fault *fault)
 {
-	const int out = guard(portal, XFRM_POLICY_OUT, wanted);
-	const int code = out < 0 ? out : guard(portal, XFRM_POLICY_IN, wanted);
+	const int out = set_drop_policy(portal, XFRM_POLICY_OUT, wanted);
+	const int code = out < 0 ? out : set_drop_policy(portal, XFRM_POLICY_IN, wanted);
 
 	if (code < 0)
-		return refuse(fault, code,
+		return set_error(fault, code,
 			      wanted ? "have the kernel drop plain text" : "have the kernel pass plain text");
 	return out > 0 || code > 0;
 }
@@ -213,7 +213,7 @@ static bool is_for_tcp(const struct policy *policy, uint8_t direction, sa_family
 	       (selector->proto == 0 || selector->proto == IPPROTO_TCP);
 }
 
-static bool comes_from(const struct policy *policy, const union resolve_address *portal)
+static bool matches_inbound(const struct policy *policy, const union resolve_address *portal)
 {
 	const struct xfrm_selector *selector = &policy->info.sel;
 
@@ -222,7 +222,7 @@ static bool comes_from(const struct policy *policy, const union resolve_address 
 	       is_within(portal, &selector->saddr, selector->prefixlen_s);
 }
 
-static bool leads_to(const struct policy *policy, const union resolve_address *portal)
+static bool matches_outbound(const struct policy *policy, const union resolve_address *portal)
 {
 	const struct xfrm_selector *selector = &policy->info.sel;
 
@@ -244,12 +244,12 @@ static void keep_best(void *owner, const struct policy *policy)
 	const struct xfrm_selector *selector = &policy->info.sel;
 	struct search *search = owner;
 
-	if (leads_to(policy, search->portal) && policy->info.priority < search->out_priority &&
+	if (matches_outbound(policy, search->portal) && policy->info.priority < search->out_priority &&
 	    is_within(search->source, &selector->saddr, selector->prefixlen_s)) {
 		search->out_priority = policy->info.priority;
 		search->best->out = policy->templates;
 	}
-	if (comes_from(policy, search->portal) && policy->info.priority < search->in_priority &&
+	if (matches_inbound(policy, search->portal) && policy->info.priority < search->in_priority &&
 	    is_within(search->source, &selector->daddr, selector->prefixlen_d)) {
 		search->in_priority = policy->info.priority;
 		search->best->in = policy->templates;
@@ -279,12 +279,12 @@ int xfrm_find(const union resolve_address *source, const union resolve_address *
 	return code;
 }
 
-static void keep_source(void *owner, const struct policy *policy)
+static void collect_source(void *owner, const struct policy *policy)
 {
 	struct search *search = owner;
 	union resolve_address source = { .any.sa_family = policy->info.sel.family };
 
-	if (!leads_to(policy, search->portal) || policy->info.priority != XFRM_OWN_PRIORITY ||
+	if (!matches_outbound(policy, search->portal) || policy->info.priority != XFRM_OWN_PRIORITY ||
 	    search->sources->count == XFRM_SOURCES_MAX)
 		return;
 	if (source.any.sa_family == AF_INET6)
@@ -299,7 +299,7 @@ int xfrm_own_sources(const union resolve_address *portal, struct xfrm_sources *o
 	struct search search = { .portal = portal, .sources = out };
 
 	out->count = 0;
-	return visit_policies(keep_source, &search, fault);
+	return visit_policies(collect_source, &search, fault);
 }
 
 /* ---- policies left behind by an IKE daemon ---- */
@@ -333,7 +333,7 @@ static void remove_if_own(void *owner, const struct policy *policy)
 
 	if (!is_own(policy, sweep->portal))
 		return;
-	code = talk(XFRM_MSG_DELPOLICY, &id, sizeof(id), NULL, NULL);
+	code = transact(XFRM_MSG_DELPOLICY, &id, sizeof(id), NULL, NULL);
 	if (code < 0 && code != -ENOENT)
 		sweep->code = code;
 }
@@ -343,7 +343,7 @@ int xfrm_remove_own(const union resolve_address *portal, struct fault *fault)
 	struct sweep sweep = { .portal = portal };
 	const int code = visit_policies(remove_if_own, &sweep, fault);
 
-	return sweep.code < 0 ? refuse(fault, sweep.code, "have the kernel pass plain text") : code;
+	return sweep.code < 0 ? set_error(fault, sweep.code, "have the kernel pass plain text") : code;
 }
 
 /* ---- per-socket policies ---- */
@@ -355,7 +355,7 @@ static int pin(int fd, int family, uint8_t direction, const struct xfrm_template
 		struct xfrm_user_tmpl templates[XFRM_TEMPLATES_MAX];
 	} policy = {
 		.info.sel.family = (uint16_t)family,
-		.info.lft = for_ever,
+		.info.lft = unlimited_lifetime,
 		.info.dir = direction,
 		.info.action = XFRM_POLICY_ALLOW,
 	};
@@ -375,6 +375,6 @@ int xfrm_pin(int fd, int family, const struct xfrm_protection *protection, struc
 	assert(protection->encrypts);
 	if (pin(fd, family, XFRM_POLICY_OUT, &protection->out) < 0 ||
 	    pin(fd, family, XFRM_POLICY_IN, &protection->in) < 0)
-		return refuse(fault, -errno, "tie the connection to IPsec");
+		return set_error(fault, -errno, "tie the connection to IPsec");
 	return 0;
 }

@@ -54,7 +54,7 @@ struct xfrm_sources {
  * They drop TCP packets to and from @portal that no other policy matches, and they persist after
  * the daemon exits. Returns 1 if either direction changed, otherwise 0.
  */
-int xfrm_guard(const union resolve_address *portal, bool wanted, struct fault *fault);
+int xfrm_set_drop_policy(const union resolve_address *portal, bool wanted, struct fault *fault);
 
 /**
  * xfrm_find - get the inbound and outbound policy for TCP from @source to @portal. 0 on success.

@@ -71,7 +71,7 @@ static void submit(struct worker *worker, struct slot *slot)
 {
 	struct load *load = slot->load;
 	const struct load_options *options = &load->options;
-	struct io_order *order = &slot->io.order;
+	struct io_spec *order = &slot->io.order;
 
 	load->started++;
 	load->outstanding++;
@@ -101,7 +101,7 @@ static void next_state(struct worker *worker, struct load *load)
 	}
 }
 
-static bool is_over(const struct worker *worker, const struct load *load)
+static bool state_is_finished(const struct worker *worker, const struct load *load)
 {
 	const struct load_options *options = &load->options;
 
@@ -120,7 +120,7 @@ static void on_done(struct worker *worker, struct io *io, int error)
 	load->window.ios++;
 	if (error)
 		load->error = error;
-	if (is_over(worker, load))
+	if (state_is_finished(worker, load))
 		next_state(worker, load);
 	if (load->state != LOAD_END && !load->error &&
 	    (!load->options.count || load->started < load->options.count))
@@ -165,7 +165,7 @@ static void on_end(void *context, struct message *message)
 	container_of(message, struct load, end)->finished = true;
 }
 
-static int dial(const char *portal)
+static int connect_to_portal(const char *portal)
 {
 	struct sockaddr_in address = { .sin_family = AF_INET };
 	const int on = 1;
@@ -241,7 +241,7 @@ static void attach(struct plane *plane, const struct load_options *options, uint
 	};
 	struct iscsi_login *login = iscsi_login_new();
 	struct fault fault = { 0 };
-	const int fd = dial(options->portals[path]);
+	const int fd = connect_to_portal(options->portals[path]);
 
 	log_in(options, login, fd, path);
 	if (plane_engine.session_attach(plane, &config, iscsi_login_negotiated(login), fd, &fault) < 0)
@@ -281,7 +281,7 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 	fprintf(stderr, "engine-load: session %u ended: %s\n", session_id, fault ? fault->text : "");
 }
 
-static void on_session_doubted(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
 {
 }
 
@@ -290,7 +290,7 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 {
 }
 
-static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			    const struct dsm_rule *rule)
 {
 	/*
@@ -299,7 +299,7 @@ static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint
 	 */
 }
 
-static void on_map_starved(void *owner, uint32_t map_id, bool starved)
+static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
 }
 
@@ -318,9 +318,9 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 static const struct plane_events events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
-	.session_doubted = on_session_doubted,
-	.path_verdict = on_path_verdict,
-	.map_starved = on_map_starved,
+	.session_luns_suspect = on_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_no_path_changed,
 	.map_expired = on_map_expired,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
@@ -343,19 +343,19 @@ static void run(struct plane *plane, struct load *load, sd_event *event)
 int main(int argc, char **argv)
 {
 	static struct load load;
-	char folder[] = "/tmp/engine-load.XXXXXX";
+	char directory[] = "/tmp/engine-load.XXXXXX";
 	char path[64];
 	struct plane_config config = { .events = &events };
 	struct plane *plane;
 	struct fault fault = { 0 };
 
 	load_options_read(&load.options, argc, argv);
-	if (!load.options.portal_count || !mkdtemp(folder)) {
+	if (!load.options.portal_count || !mkdtemp(directory)) {
 		fprintf(stderr, "engine-load: --portal is missing\n");
 		return 2;
 	}
 	sd_event_new(&config.event);
-	config.run_dir = folder;
+	config.run_dir = directory;
 	config.busy_poll_us = load.options.busy_poll_us;
 	if (plane_engine.open(&config, &plane, &fault) < 0)
 		die("open", &fault);
@@ -365,11 +365,11 @@ int main(int argc, char **argv)
 	run(plane, &load, config.event);
 	plane_engine.close(plane);
 	sd_event_unref(config.event);
-	snprintf(path, sizeof(path), "%s/nbd/load.sock", folder);
+	snprintf(path, sizeof(path), "%s/nbd/load.sock", directory);
 	unlink(path);
-	snprintf(path, sizeof(path), "%s/nbd", folder);
+	snprintf(path, sizeof(path), "%s/nbd", directory);
 	rmdir(path);
-	rmdir(folder);
+	rmdir(directory);
 	if (load.error) {
 		fprintf(stderr, "engine-load: an I/O failed: %s\n", strerror(load.error));
 		return 1;

@@ -79,7 +79,7 @@ static void start(struct slot *slot)
 	}
 }
 
-static void pump(struct load *load, double until_s)
+static void run_until(struct load *load, double until_s)
 {
 	do {
 		struct pollfd poll_for = {
@@ -128,16 +128,16 @@ int main(int argc, char **argv)
 		start(&slots[i]);
 	}
 	if (!options->count) {
-		pump(&load, load_now_s() + options->seconds / 5);
+		run_until(&load, load_now_s() + options->seconds / 5);
 		while (load.window.ios < load_warm_ios(options))
-			pump(&load, load_now_s());
+			run_until(&load, load_now_s());
 		load_window_open(&load.window, options);
 	}
-	pump(&load, options->count ? 0 : load_now_s() + options->seconds);
+	run_until(&load, options->count ? 0 : load_now_s() + options->seconds);
 	load_window_close(&load.window, options);
 	load.ending = true;
 	if (load.outstanding)
-		pump(&load, 0);
+		run_until(&load, 0);
 	load_print(&load.window);
 	return 0;
 }

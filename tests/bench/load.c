@@ -20,7 +20,7 @@ static const char usage[] =
 enum { PORTAL = 1, TARGET, LUN, SOCKET, EXPORT, BLOCK, DEPTH, WRITE, SEQUENTIAL, SIZE, SECONDS,
        COUNT, POLICY, COALESCE, HEADER_DIGEST, DATA_DIGEST, BUSY, CPU };
 
-static void read_one(struct load_options *options, int option, const char *value)
+static void parse_option(struct load_options *options, int option, const char *value)
 {
 	switch (option) {
 	case PORTAL:
@@ -71,7 +71,7 @@ void load_options_read(struct load_options *options, int argc, char **argv)
 		.size_bytes = 1ull << 30, .block_bytes = 4096, .depth = 32, .seconds = 1.0,
 	};
 	while ((option = getopt_long(argc, argv, "", names, NULL)) != -1)
-		read_one(options, option, optarg);
+		parse_option(options, option, optarg);
 	if (optind < argc || !options->depth || !options->block_bytes ||
 	    options->size_bytes < options->block_bytes) {
 		fputs(usage, stderr);
@@ -129,10 +129,10 @@ void load_print(const struct load_window *window)
 
 uint64_t load_next_offset(const struct load_options *options, uint64_t *state)
 {
-	const uint64_t places = options->size_bytes / options->block_bytes;
+	const uint64_t positions = options->size_bytes / options->block_bytes;
 
 	if (options->sequential)
-		return (*state)++ % places * options->block_bytes;
+		return (*state)++ % positions * options->block_bytes;
 	*state = *state * 6364136223846793005ull + 1442695040888963407ull;
-	return (*state >> 20) % places * options->block_bytes;
+	return (*state >> 20) % positions * options->block_bytes;
 }

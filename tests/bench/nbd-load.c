@@ -141,7 +141,7 @@ static void send_requests(struct load *load, bool more)
 		send_all(load->fd, load->send_buffer, (size_t)(at - load->send_buffer));
 }
 
-static void take_replies(struct load *load, size_t bytes)
+static void parse_replies(struct load *load, size_t bytes)
 {
 	const size_t data_bytes = load->options.write ? 0 : load->options.block_bytes;
 	size_t at = 0;
@@ -189,7 +189,7 @@ static void disconnect(struct load *load)
 
 		if (got <= 0)
 			return;
-		take_replies(load, load->held + (size_t)got);
+		parse_replies(load, load->held + (size_t)got);
 	}
 	put(&at, REQUEST_MAGIC, 4);
 	put(&at, 2, 4);
@@ -197,7 +197,7 @@ static void disconnect(struct load *load)
 	close(load->fd);
 }
 
-static void pump(struct load *load, double until_s)
+static void run_until(struct load *load, double until_s)
 {
 	for (;;) {
 		const bool more = until_s == 0 || load_now_s() < until_s;
@@ -211,7 +211,7 @@ static void pump(struct load *load, double until_s)
 		got = recv(load->fd, load->receive_buffer + load->held, RECEIVE_BYTES - load->held, 0);
 		if (got <= 0)
 			fail("receive");
-		take_replies(load, load->held + (size_t)got);
+		parse_replies(load, load->held + (size_t)got);
 	}
 }
 
@@ -227,9 +227,9 @@ int main(int argc, char **argv)
 		fail("memory");
 	open_socket(&load);
 	if (!options->count)
-		pump(&load, load_now_s() + options->seconds / 5);
+		run_until(&load, load_now_s() + options->seconds / 5);
 	load_window_open(&load.window, options);
-	pump(&load, options->count ? 0 : load_now_s() + options->seconds);
+	run_until(&load, options->count ? 0 : load_now_s() + options->seconds);
 	load_window_close(&load.window, options);
 	load_print(&load.window);
 	disconnect(&load);

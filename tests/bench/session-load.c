@@ -41,8 +41,8 @@ struct load {
 	uint32_t tasks[DEPTH_MAX];
 	uint32_t stat_sn;
 	uint32_t max_cmd_sn;
-	uint8_t *answers;
-	size_t answer_bytes;
+	uint8_t *responses;
+	size_t response_bytes;
 	unsigned long done;
 	uint64_t now_ms;
 };
@@ -82,8 +82,8 @@ void measured_submit(struct load *load)
 /** measured_receive - pass all responses to the session, then advance its clock once. */
 void measured_receive(struct load *load)
 {
-	const uint8_t *bytes = load->answers;
-	size_t left = load->answer_bytes, used;
+	const uint8_t *bytes = load->responses;
+	size_t left = load->response_bytes, used;
 	struct iscsi_event event;
 
 	for (;;) {
@@ -93,7 +93,7 @@ void measured_receive(struct load *load)
 			break;
 		bytes += used;
 		left -= used;
-		load->done += event.task.outcome == ISCSI_OUTCOME_ANSWERED;
+		load->done += event.task.outcome == ISCSI_OUTCOME_STATUS;
 	}
 	if (iscsi_session_tick(load->session, load->now_ms++, &event, NULL) < 0)
 		exit(1);
@@ -103,11 +103,11 @@ void measured_receive(struct load *load)
 void measured_copy(struct load *load)
 {
 	for (unsigned int i = 0; i < load->depth; i++)
-		memcpy(load->buffers[i].iov_base, load->answers + (size_t)i * PDU_BYTES, IO_BYTES);
+		memcpy(load->buffers[i].iov_base, load->responses + (size_t)i * PDU_BYTES, IO_BYTES);
 	load->done += load->depth;
 }
 
-static size_t answer(struct load *load, uint8_t *bhs, unsigned int i)
+static size_t build_response(struct load *load, uint8_t *bhs, unsigned int i)
 {
 	const bool read = load->direction == ISCSI_DIRECTION_READ;
 	size_t length = ISCSI_BHS_BYTES;
@@ -150,7 +150,7 @@ static void set_up(struct load *load)
 	load->max_cmd_sn = 2 * DEPTH_MAX;
 	if (iscsi_session_new(&config, &negotiated, &load->session, NULL) < 0)
 		exit(1);
-	load->answers = calloc(DEPTH_MAX, PDU_BYTES);
+	load->responses = calloc(DEPTH_MAX, PDU_BYTES);
 	for (unsigned int i = 0; i < DEPTH_MAX; i++)
 		load->buffers[i] = (struct iovec){ calloc(1, IO_BYTES), IO_BYTES };
 }
@@ -158,9 +158,9 @@ static void set_up(struct load *load)
 static void round_trip(struct load *load)
 {
 	measured_submit(load);
-	load->answer_bytes = 0;
+	load->response_bytes = 0;
 	for (unsigned int i = 0; i < load->depth; i++)
-		load->answer_bytes += answer(load, load->answers + load->answer_bytes, i);
+		load->response_bytes += build_response(load, load->responses + load->response_bytes, i);
 	measured_receive(load);
 }
 

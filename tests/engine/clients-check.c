@@ -26,8 +26,8 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define PATIENCE_MS 20000 /* generous, because the host may be under heavy load */
-#define SILENCE_MS 300    /* how long to wait before concluding that no reply will arrive */
+#define TIMEOUT_MS 20000 /* generous, because the host may be under heavy load */
+#define NO_REPLY_MS 300    /* how long to wait before concluding that no reply will arrive */
 #define BLOCK 512
 #define MUTE_BYTE (2048 * BLOCK) /* the target never completes I/O that starts here */
 
@@ -45,7 +45,7 @@ static bool has_clients(void *owner)
 
 static void await_clients(unsigned int count)
 {
-	assert_true(rig_run(&rig, has_clients, &count, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_clients, &count, TIMEOUT_MS));
 }
 
 static int connect_client(void)
@@ -57,7 +57,7 @@ static int connect_client(void)
 	return client;
 }
 
-static void ask(int client, uint16_t command, uint64_t offset, uint32_t blocks, char fill)
+static void send_request(int client, uint16_t command, uint64_t offset, uint32_t blocks, char fill)
 {
 	uint8_t request[28 + 8 * BLOCK] = { 0 };
 	const size_t length = 28 + (command == NBD_WRITE ? (size_t)blocks * BLOCK : 0);
@@ -78,11 +78,11 @@ static bool has_reply(void *owner)
 }
 
 /** receive_reply - return the error field of the next NBD reply, or NO_REPLY on timeout. */
-static int reply(int client, uint32_t patience_ms)
+static int receive_reply(int client, uint32_t wait_ms)
 {
 	uint8_t header[16];
 
-	if (!rig_run(&rig, has_reply, &client, patience_ms))
+	if (!rig_run(&rig, has_reply, &client, wait_ms))
 		return NO_REPLY;
 	assert_int_equal(recv(client, header, sizeof(header), MSG_WAITALL), sizeof(header));
 	return (int)get_be32(header + 4);
@@ -93,7 +93,7 @@ static bool never(void *owner)
 	return false;
 }
 
-static bool is_on_its_way(void *owner)
+static bool has_inflight_io(void *owner)
 {
 	struct plane_path_stats first, second;
 
@@ -131,7 +131,7 @@ static const struct plane_nbd little_memory = {
 	.socket_mode = 0660,
 	.max_clients = 64,
 	.memory_mib = MEMORY_MIB,
-	.handshake_timeout_ms = PATIENCE_MS,
+	.handshake_timeout_ms = TIMEOUT_MS,
 };
 
 static int set_up_little_memory(void **state)
@@ -143,7 +143,7 @@ static int set_up_little_memory(void **state)
 }
 
 /* Use a LUN with a block size of 4096 bytes. */
-static int set_up_large(void **state)
+static int set_up_4k_blocks(void **state)
 {
 	memset(&rig, 0, sizeof(rig));
 	return start("iqn.2026-01.org.example:null", getenv("PATHD_PORTAL_LARGE"), NULL);
@@ -171,20 +171,20 @@ static int tear_down(void **state)
 
 /* ---- write ordering and sockets ---- */
 
-static void a_write_of_a_dead_client_comes_before_newer_ones(void **state)
+static void write_of_closed_client_blocks_overlapping_write(void **state)
 {
 	int client = connect_client();
 
 	await_clients(1);
-	ask(client, NBD_WRITE, MUTE_BYTE, 2, 'a');
-	assert_true(rig_run(&rig, is_on_its_way, NULL, PATIENCE_MS));
+	send_request(client, NBD_WRITE, MUTE_BYTE, 2, 'a');
+	assert_true(rig_run(&rig, has_inflight_io, NULL, TIMEOUT_MS));
 	close(client);
 	await_clients(0);
 	client = connect_client();
-	ask(client, NBD_WRITE, MUTE_BYTE + BLOCK, 1, 'b');
-	assert_int_equal(reply(client, SILENCE_MS), NO_REPLY);
-	ask(client, NBD_WRITE, MUTE_BYTE + 2 * BLOCK, 1, 'b');
-	assert_int_equal(reply(client, PATIENCE_MS), 0); /* this write does not overlap */
+	send_request(client, NBD_WRITE, MUTE_BYTE + BLOCK, 1, 'b');
+	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
+	send_request(client, NBD_WRITE, MUTE_BYTE + 2 * BLOCK, 1, 'b');
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0); /* this write does not overlap */
 	close(client);
 }
 
@@ -205,27 +205,27 @@ static bool both_are_down(void *owner)
 	return rig.seen.downs == 2;
 }
 
-static void what_waited_for_room_stays_behind_a_lost_write(void **state)
+static void queued_write_waits_for_overlapping_unacked_write(void **state)
 {
 	const int client = connect_client();
 
 	rig.paths[1].unusable = true;
 	assert_true(rig_publish(&rig));
 	rig_run(&rig, never, NULL, 50);
-	ask(client, NBD_WRITE, MUTE_BYTE, 2, 'a');
-	ask(client, NBD_WRITE, MUTE_BYTE + BLOCK, 1, 'b');
-	assert_true(rig_run(&rig, one_is_queued, NULL, PATIENCE_MS));
+	send_request(client, NBD_WRITE, MUTE_BYTE, 2, 'a');
+	send_request(client, NBD_WRITE, MUTE_BYTE + BLOCK, 1, 'b');
+	assert_true(rig_run(&rig, one_is_queued, NULL, TIMEOUT_MS));
 	plane_engine.session_drop(rig.plane, 0);
-	assert_true(rig_run(&rig, is_down, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
 	rig.paths[1].unusable = false;
 	assert_true(rig_publish(&rig));
-	assert_int_equal(reply(client, SILENCE_MS), NO_REPLY);
-	ask(client, NBD_WRITE, 0, 1, 'c');
-	assert_int_equal(reply(client, PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
+	send_request(client, NBD_WRITE, 0, 1, 'c');
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	close(client);
 }
 
-static void what_was_asked_for_before_a_disconnect_is_done(void **state)
+static void write_sent_before_nbd_disconnect_is_completed(void **state)
 {
 	uint8_t data[4 * BLOCK];
 	int client = connect_client();
@@ -234,20 +234,20 @@ static void what_was_asked_for_before_a_disconnect_is_done(void **state)
 	assert_true(rig_publish(&rig));
 	plane_engine.session_drop(rig.plane, 0);
 	plane_engine.session_drop(rig.plane, 1);
-	assert_true(rig_run(&rig, both_are_down, NULL, PATIENCE_MS));
-	ask(client, NBD_WRITE, 0, 4, 'a');
-	ask(client, NBD_DISCONNECT, 0, 0, 0);
+	assert_true(rig_run(&rig, both_are_down, NULL, TIMEOUT_MS));
+	send_request(client, NBD_WRITE, 0, 4, 'a');
+	send_request(client, NBD_DISCONNECT, 0, 0, 0);
 	await_clients(1);
 	close(client);
 	await_clients(0);
 	client = connect_client();
-	ask(client, NBD_WRITE, 3 * BLOCK, 1, 'b');
-	assert_int_equal(reply(client, SILENCE_MS), NO_REPLY);
+	send_request(client, NBD_WRITE, 3 * BLOCK, 1, 'b');
+	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
 	assert_true(rig_login(&rig, 0));
 	assert_true(rig_publish(&rig));
-	assert_int_equal(reply(client, PATIENCE_MS), 0);
-	ask(client, NBD_READ, 0, 4, 0);
-	assert_int_equal(reply(client, PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
+	send_request(client, NBD_READ, 0, 4, 0);
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	assert_int_equal(recv(client, data, sizeof(data), MSG_WAITALL), sizeof(data));
 	for (size_t i = 0; i < sizeof(data); i++)
 		assert_memory_equal(&data[i], i < 3 * BLOCK ? "a" : "b", 1);
@@ -264,7 +264,7 @@ static uint64_t cpu_ms(void)
 
 /* ---- memory ---- */
 
-#define HOARDERS 40
+#define STALLED_CLIENTS 40
 #define LARGE_BLOCKS ((2 << 20) / BLOCK)
 #define LONG_BLOCKS ((16 << 20) / BLOCK) /* more than the socket buffers can hold */
 
@@ -278,7 +278,7 @@ static unsigned int resident_mib(void)
 	return (unsigned int)(pages * (unsigned long)getpagesize() >> 20);
 }
 
-static bool nothing_is_on_its_way(void *owner)
+static bool all_io_completed(void *owner)
 {
 	struct plane_map_stats stats;
 
@@ -287,31 +287,31 @@ static bool nothing_is_on_its_way(void *owner)
 }
 
 /* Each stalled client requests 64 MiB of reads and never receives a reply. */
-static void who_takes_no_answers_leaves_memory_to_others(void **state)
+static void stalled_clients_do_not_exhaust_buffer_memory(void **state)
 {
 	const unsigned int before_mib = resident_mib();
-	int hoarders[HOARDERS];
+	int stalled[STALLED_CLIENTS];
 	int client;
 
-	for (size_t i = 0; i < HOARDERS; i++) {
-		hoarders[i] = connect_client();
+	for (size_t i = 0; i < STALLED_CLIENTS; i++) {
+		stalled[i] = connect_client();
 		for (int k = 0; k < 32; k++)
-			ask(hoarders[i], NBD_READ, 0, LARGE_BLOCKS, 0);
+			send_request(stalled[i], NBD_READ, 0, LARGE_BLOCKS, 0);
 	}
-	assert_true(rig_run(&rig, nothing_is_on_its_way, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, all_io_completed, NULL, TIMEOUT_MS));
 	client = connect_client();
-	ask(client, NBD_READ, 0, 1, 0);
-	assert_int_equal(reply(client, PATIENCE_MS), 0);
+	send_request(client, NBD_READ, 0, 1, 0);
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	/* The limit is generous because sanitizers keep freed memory in quarantine. */
 	assert_in_range(resident_mib() - before_mib, 0, 5 * MEMORY_MIB);
 	close(client);
-	for (size_t i = 0; i < HOARDERS; i++)
-		close(hoarders[i]);
+	for (size_t i = 0; i < STALLED_CLIENTS; i++)
+		close(stalled[i]);
 	await_clients(0);
 	/* All buffer memory must be available again. */
 	client = connect_client();
-	ask(client, NBD_READ, 0, (32 << 20) / BLOCK, 0);
-	assert_int_equal(reply(client, PATIENCE_MS), 0);
+	send_request(client, NBD_READ, 0, (32 << 20) / BLOCK, 0);
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	close(client);
 }
 
@@ -336,32 +336,32 @@ static bool is_sent(void *owner)
  * The client holds buffer memory for a read reply that it has not received, so it ranks behind the
  * clients that hold none. It must still resume when other clients release their memory.
  */
-static void who_blocks_in_sending_goes_on_when_there_is_memory(void **state)
+static void blocked_sender_resumes_when_memory_is_freed(void **state)
 {
 	static struct long_write write;
-	int hoarders[HOARDERS];
+	int stalled[STALLED_CLIENTS];
 
 	write.client = connect_client();
 	put_be32(write.bytes, 0x25609513);
 	put_be16(write.bytes + 6, NBD_WRITE);
 	put_be64(write.bytes + 16, 2 * MUTE_BYTE);
 	put_be32(write.bytes + 24, LONG_BLOCKS * BLOCK);
-	ask(write.client, NBD_READ, 2 * MUTE_BYTE, LONG_BLOCKS, 0);
-	assert_true(rig_run(&rig, has_reply, &write.client, PATIENCE_MS));
-	for (size_t i = 0; i < HOARDERS; i++) {
-		hoarders[i] = connect_client();
+	send_request(write.client, NBD_READ, 2 * MUTE_BYTE, LONG_BLOCKS, 0);
+	assert_true(rig_run(&rig, has_reply, &write.client, TIMEOUT_MS));
+	for (size_t i = 0; i < STALLED_CLIENTS; i++) {
+		stalled[i] = connect_client();
 		for (int k = 0; k < 32; k++)
-			ask(hoarders[i], NBD_READ, 0, LARGE_BLOCKS, 0);
+			send_request(stalled[i], NBD_READ, 0, LARGE_BLOCKS, 0);
 	}
-	assert_true(rig_run(&rig, nothing_is_on_its_way, NULL, PATIENCE_MS));
-	assert_false(rig_run(&rig, is_sent, &write, SILENCE_MS));
-	for (size_t i = 0; i < HOARDERS; i++)
-		close(hoarders[i]);
-	assert_true(rig_run(&rig, is_sent, &write, PATIENCE_MS));
+	assert_true(rig_run(&rig, all_io_completed, NULL, TIMEOUT_MS));
+	assert_false(rig_run(&rig, is_sent, &write, NO_REPLY_MS));
+	for (size_t i = 0; i < STALLED_CLIENTS; i++)
+		close(stalled[i]);
+	assert_true(rig_run(&rig, is_sent, &write, TIMEOUT_MS));
 	close(write.client);
 }
 
-static void publish_another(uint32_t map_id, const char *name)
+static void publish_extra_map(uint32_t map_id, const char *name)
 {
 	const struct plane_map_config config = {
 		.map_id = map_id,
@@ -387,14 +387,14 @@ static gid_t group_of(const char *map)
 }
 
 /* The socket file of one map has been deleted. The other sockets must still get the new group. */
-static void all_other_sockets_get_their_group(void **state)
+static void set_socket_group_continues_after_missing_socket(void **state)
 {
 	const gid_t group = group_of("rig") + 1;
 	struct fault fault = { 0 };
 	char path[200];
 
-	publish_another(RIG_MAP + 1, "gone");
-	publish_another(RIG_MAP + 2, "last");
+	publish_extra_map(RIG_MAP + 1, "gone");
+	publish_extra_map(RIG_MAP + 2, "last");
 	snprintf(path, sizeof(path), "%s/nbd/gone.sock", rig.options.run_dir);
 	assert_int_equal(unlink(path), 0);
 	assert_int_equal(plane_engine.set_socket_group(rig.plane, group, &fault), -ENOENT);
@@ -403,7 +403,7 @@ static void all_other_sockets_get_their_group(void **state)
 	assert_int_equal(group_of("last"), group);
 }
 
-static void a_client_without_a_descriptor_waits_in_peace(void **state)
+static void accept_does_not_spin_when_out_of_descriptors(void **state)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	const int client = socket(AF_UNIX, SOCK_STREAM, 0);
@@ -427,13 +427,13 @@ static void a_client_without_a_descriptor_waits_in_peace(void **state)
 
 static int flush(int client)
 {
-	ask(client, NBD_FLUSH, 0, 0, 0);
-	return reply(client, PATIENCE_MS);
+	send_request(client, NBD_FLUSH, 0, 0, 0);
+	return receive_reply(client, TIMEOUT_MS);
 }
 
-static void a_flush_tells_what_a_check_heard(void **state)
+static void flush_reports_write_error_seen_by_path_check(void **state)
 {
-	struct plane_command check = { .cdb_length = 6, .timeout_ms = PATIENCE_MS };
+	struct plane_command check = { .cdb_length = 6, .timeout_ms = TIMEOUT_MS };
 	const int client = connect_client();
 
 	assert_int_equal(rig_execute(&rig, &check).status, SCSI_CHECK_CONDITION);
@@ -446,9 +446,9 @@ static void a_flush_tells_what_a_check_heard(void **state)
 	close(client);
 }
 
-static void a_path_out_of_service_is_heard_too(void **state)
+static void flush_reports_write_error_seen_on_unusable_path(void **state)
 {
-	struct plane_command check = { .cdb_length = 6, .timeout_ms = PATIENCE_MS };
+	struct plane_command check = { .cdb_length = 6, .timeout_ms = TIMEOUT_MS };
 	const int client = connect_client();
 
 	rig.paths[0].unusable = true;
@@ -468,7 +468,7 @@ static void await_error(void)
 {
 	struct plane_path_stats stats;
 
-	for (int ms = 0; ms < PATIENCE_MS; ms++) {
+	for (int ms = 0; ms < TIMEOUT_MS; ms++) {
 		plane_engine.path_stats(rig.plane, RIG_MAP, 100, &stats);
 		if (stats.errors > 0)
 			return;
@@ -477,46 +477,46 @@ static void await_error(void)
 	fail();
 }
 
-static void a_table_from_before_a_doubt_does_not_end_it(void **state)
+static void stale_path_table_does_not_end_lun_revalidation(void **state)
 {
 	const int client = connect_client();
 
-	ask(client, NBD_WRITE, 0, 1, 'a');
+	send_request(client, NBD_WRITE, 0, 1, 'a');
 	await_error(); /* unit attention: INQUIRY DATA HAS CHANGED */
 	rig.paths[0].admission++;
 	assert_true(rig_publish(&rig));
-	assert_int_equal(reply(client, SILENCE_MS), NO_REPLY);
+	assert_int_equal(receive_reply(client, NO_REPLY_MS), NO_REPLY);
 	assert_int_equal(rig.seen.verdicts, 1);
 	rig.paths[0].doubts = rig.seen.doubts;
 	assert_true(rig_publish(&rig));
-	assert_int_equal(reply(client, PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), 0);
 	close(client);
 }
 
-static bool has_doubts(void *owner)
+static bool luns_are_suspect(void *owner)
 {
 	return rig.seen.doubts > 0;
 }
 
-static void what_one_session_hears_holds_the_others(void **state)
+static void lun_change_on_one_session_pauses_all_sessions(void **state)
 {
 	const int reader = connect_client();
 	const int writer = connect_client();
 
-	ask(reader, NBD_READ, 0, 1, 0);
+	send_request(reader, NBD_READ, 0, 1, 0);
 	/* REPORTED LUNS DATA HAS CHANGED */
-	assert_true(rig_run(&rig, has_doubts, NULL, PATIENCE_MS));
-	ask(writer, NBD_WRITE, BLOCK, 1, 'b');
-	assert_int_equal(reply(writer, SILENCE_MS), NO_REPLY);
+	assert_true(rig_run(&rig, luns_are_suspect, NULL, TIMEOUT_MS));
+	send_request(writer, NBD_WRITE, BLOCK, 1, 'b');
+	assert_int_equal(receive_reply(writer, NO_REPLY_MS), NO_REPLY);
 	rig.paths[1].doubts = rig.seen.doubts; /* mark the second path as revalidated */
 	assert_true(rig_publish(&rig));
-	assert_int_equal(reply(writer, PATIENCE_MS), 0);
-	assert_int_equal(reply(reader, PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(writer, TIMEOUT_MS), 0);
+	assert_int_equal(receive_reply(reader, TIMEOUT_MS), 0);
 	close(writer);
 	close(reader);
 }
 
-static void more_data_than_asked_for_is_no_success(void **state)
+static void read_with_residual_overflow_fails_with_eio(void **state)
 {
 	int client;
 
@@ -525,8 +525,8 @@ static void more_data_than_asked_for_is_no_success(void **state)
 	rig.unit.block_size = BLOCK;
 	assert_true(rig_publish(&rig));
 	client = connect_client();
-	ask(client, NBD_READ, 0, 1, 0);
-	assert_int_equal(reply(client, PATIENCE_MS), EIO_ON_THE_WIRE);
+	send_request(client, NBD_READ, 0, 1, 0);
+	assert_int_equal(receive_reply(client, TIMEOUT_MS), EIO_ON_THE_WIRE);
 	close(client);
 }
 
@@ -534,20 +534,20 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(a_write_of_a_dead_client_comes_before_newer_ones),
-		TEST(what_waited_for_room_stays_behind_a_lost_write),
-		TEST(what_was_asked_for_before_a_disconnect_is_done),
-		TEST(a_client_without_a_descriptor_waits_in_peace),
-		TEST(all_other_sockets_get_their_group),
-		cmocka_unit_test_setup_teardown(who_takes_no_answers_leaves_memory_to_others,
+		TEST(write_of_closed_client_blocks_overlapping_write),
+		TEST(queued_write_waits_for_overlapping_unacked_write),
+		TEST(write_sent_before_nbd_disconnect_is_completed),
+		TEST(accept_does_not_spin_when_out_of_descriptors),
+		TEST(set_socket_group_continues_after_missing_socket),
+		cmocka_unit_test_setup_teardown(stalled_clients_do_not_exhaust_buffer_memory,
 						set_up_little_memory, tear_down),
-		cmocka_unit_test_setup_teardown(who_blocks_in_sending_goes_on_when_there_is_memory,
+		cmocka_unit_test_setup_teardown(blocked_sender_resumes_when_memory_is_freed,
 						set_up_little_memory, tear_down),
-		cmocka_unit_test_setup_teardown(a_flush_tells_what_a_check_heard, set_up_faulty, tear_down),
-		cmocka_unit_test_setup_teardown(a_path_out_of_service_is_heard_too, set_up_faulty, tear_down),
-		cmocka_unit_test_setup_teardown(a_table_from_before_a_doubt_does_not_end_it, set_up_faulty, tear_down),
-		cmocka_unit_test_setup_teardown(what_one_session_hears_holds_the_others, set_up_faulty_pair, tear_down),
-		cmocka_unit_test_setup_teardown(more_data_than_asked_for_is_no_success, set_up_large, tear_down),
+		cmocka_unit_test_setup_teardown(flush_reports_write_error_seen_by_path_check, set_up_faulty, tear_down),
+		cmocka_unit_test_setup_teardown(flush_reports_write_error_seen_on_unusable_path, set_up_faulty, tear_down),
+		cmocka_unit_test_setup_teardown(stale_path_table_does_not_end_lun_revalidation, set_up_faulty, tear_down),
+		cmocka_unit_test_setup_teardown(lun_change_on_one_session_pauses_all_sessions, set_up_faulty_pair, tear_down),
+		cmocka_unit_test_setup_teardown(read_with_residual_overflow_fails_with_eio, set_up_4k_blocks, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("clients", tests, NULL, NULL);

@@ -100,7 +100,7 @@ static void parse(struct rig *rig, int argc, char **argv)
 			rig->unit.max_transfer_blocks = (uint32_t)atoi(optarg);
 			break;
 		case NO_PROOF:
-			out->no_proof = true;
+			out->no_drain_on_login = true;
 			break;
 		case CLAIM:
 			out->claim_bytes = (uint64_t)atoi(optarg) << 20;
@@ -121,7 +121,7 @@ static int on_signal(sd_event_source *source, const struct signalfd_siginfo *inf
 }
 
 /** On SIGUSR1, print the map's statistics, including the longest I/O since the previous SIGUSR1. */
-static int on_question(sd_event_source *source, const struct signalfd_siginfo *info, void *userdata)
+static int on_sigusr1(sd_event_source *source, const struct signalfd_siginfo *info, void *userdata)
 {
 	struct rig *rig = userdata;
 	struct plane_map_stats stats;
@@ -158,7 +158,7 @@ int main(int argc, char **argv)
 	}
 	sd_event_add_signal(rig.event, NULL, SIGTERM, on_signal, NULL);
 	sd_event_add_signal(rig.event, NULL, SIGINT, on_signal, NULL);
-	sd_event_add_signal(rig.event, NULL, SIGUSR1, on_question, &rig);
+	sd_event_add_signal(rig.event, NULL, SIGUSR1, on_sigusr1, &rig);
 	printf("ready %s/nbd/rig.sock\n", rig.options.run_dir);
 	fflush(stdout);
 	result = sd_event_loop(rig.event);

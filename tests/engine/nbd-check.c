@@ -21,7 +21,7 @@
 #define MIB (1024u * KIB)
 #define HANG_MS 20000 /* no progress for this long is treated as a hang */
 
-static struct nbd_handle *dial(const char *export_name, bool structured)
+static struct nbd_handle *connect_export(const char *export_name, bool structured)
 {
 	struct nbd_handle *nbd = nbd_create();
 
@@ -38,7 +38,7 @@ static struct nbd_handle *dial(const char *export_name, bool structured)
 
 static int set_up(void **state)
 {
-	*state = dial("", true);
+	*state = connect_export("", true);
 	return *state ? 0 : -1;
 }
 
@@ -71,31 +71,31 @@ static void expect_error(int result, int error)
 	assert_int_equal(nbd_get_errno(), error);
 }
 
-static void data_of_all_sizes_comes_back(void **state)
+static void writes_of_all_sizes_are_read_back(void **state)
 {
 	static const struct {
 		uint64_t offset;
 		size_t length;
-	} rows[] = { { 0, 512 },	       { 512, 1024 },	      { 4096, 4096 },
+	} cases[] = { { 0, 512 },	       { 512, 1024 },	      { 4096, 4096 },
 		     { MIB - 512, 64 * KIB },  { 8 * MIB, 64 * KIB + 512 },
 		     { 16 * MIB, MIB },	       { 20 * MIB, 3 * MIB + 512 },
 		     { 32 * MIB, 32 * MIB } };
 	struct nbd_handle *nbd = *state;
 
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		uint8_t *bytes = malloc(rows[i].length);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		uint8_t *bytes = malloc(cases[i].length);
 
-		fill(bytes, rows[i].length, (unsigned int)i);
-		assert_return_code(nbd_pwrite(nbd, bytes, rows[i].length, rows[i].offset,
+		fill(bytes, cases[i].length, (unsigned int)i);
+		assert_return_code(nbd_pwrite(nbd, bytes, cases[i].length, cases[i].offset,
 					      i & 1 ? LIBNBD_CMD_FLAG_FUA : 0),
 				   nbd_get_errno());
-		expect_data(nbd, rows[i].offset, bytes, rows[i].length);
+		expect_data(nbd, cases[i].offset, bytes, cases[i].length);
 		free(bytes);
 	}
 	assert_return_code(nbd_flush(nbd, 0), nbd_get_errno());
 }
 
-static void wrong_requests_are_refused(void **state)
+static void unaligned_or_out_of_range_requests_are_rejected(void **state)
 {
 	struct nbd_handle *nbd = *state;
 	const uint64_t size = (uint64_t)nbd_get_size(nbd);
@@ -110,7 +110,7 @@ static void wrong_requests_are_refused(void **state)
 	assert_return_code(nbd_pread(nbd, bytes, 512, size - 512, 0), nbd_get_errno());
 }
 
-static void zeroes_are_written(void **state)
+static void write_zeroes_clears_the_requested_range(void **state)
 {
 	struct nbd_handle *nbd = *state;
 	uint8_t *bytes = malloc(4 * MIB);
@@ -131,7 +131,7 @@ static void zeroes_are_written(void **state)
 	free(bytes);
 }
 
-static void fast_zeroes_are_fast_or_refused(void **state)
+static void fast_zero_succeeds_only_if_advertised(void **state)
 {
 	struct nbd_handle *nbd = *state;
 	const int result = nbd_zero(nbd, MIB, 0, LIBNBD_CMD_FLAG_FAST_ZERO);
@@ -142,7 +142,7 @@ static void fast_zeroes_are_fast_or_refused(void **state)
 		expect_error(result, EINVAL);
 }
 
-static void trim_is_taken_where_offered(void **state)
+static void trim_succeeds_only_if_advertised(void **state)
 {
 	struct nbd_handle *nbd = *state;
 
@@ -153,13 +153,13 @@ static void trim_is_taken_where_offered(void **state)
 		expect_error(nbd_trim(nbd, MIB, MIB, 0), EINVAL);
 }
 
-static void each_name_opens_the_map(void **state)
+static void map_opens_by_default_name_alias_or_wwid(void **state)
 {
 	static const char *const names[] = { "", "rig", "second-name",
 					     "naa.600000000000000000000001" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-		struct nbd_handle *nbd = dial(names[i], i & 1);
+		struct nbd_handle *nbd = connect_export(names[i], i & 1);
 
 		assert_non_null(nbd);
 		assert_int_equal(nbd_can_multi_conn(nbd), 1);
@@ -167,12 +167,12 @@ static void each_name_opens_the_map(void **state)
 		assert_int_equal(nbd_get_block_size(nbd, LIBNBD_SIZE_MAXIMUM), 32 * MIB);
 		nbd_close(nbd);
 	}
-	assert_null(dial("another", true));
+	assert_null(connect_export("another", true));
 }
 
-static void connections_see_one_volume(void **state)
+static void write_is_visible_on_another_connection(void **state)
 {
-	struct nbd_handle *other = dial("rig", false);
+	struct nbd_handle *other = connect_export("rig", false);
 	uint8_t bytes[4096];
 
 	fill(bytes, sizeof(bytes), 77);
@@ -214,23 +214,23 @@ static void run_many(struct nbd_handle *nbd, unsigned int count, size_t length)
 	free(bytes);
 }
 
-static void depth_has_no_limit_for_the_client(void **state)
+static void reads_beyond_the_request_limit_all_complete(void **state)
 {
 	run_many(*state, 5000, 4096);
 }
 
-static void bytes_have_no_limit_for_the_client(void **state)
+static void reads_beyond_the_memory_limit_all_complete(void **state)
 {
 	run_many(*state, 12, 32 * MIB);
 }
 
 /** Clients that disconnect with requests in flight must not affect the remaining client. */
-static void a_client_may_vanish(void **state)
+static void server_survives_disconnect_with_io_in_flight(void **state)
 {
 	static uint8_t bytes[MIB];
 
 	for (int round = 0; round < 20; round++) {
-		struct nbd_handle *nbd = dial("", true);
+		struct nbd_handle *nbd = connect_export("", true);
 
 		for (unsigned int i = 0; i < 64; i++)
 			nbd_aio_pwrite(nbd, bytes, sizeof(bytes), (200 + i % 8) * (uint64_t)MIB,
@@ -246,7 +246,7 @@ static void a_client_may_vanish(void **state)
  * The map is larger than the LUN. Reads beyond the end of the LUN fail, so the target's responses
  * are much shorter than the engine expects. They must still be processed; see coalesce.sh.
  */
-static void short_replies_come_through(void **state)
+static void short_responses_do_not_stall_coalescing(void **state)
 {
 	struct nbd_handle *nbd = *state;
 	static uint8_t bytes[4096];
@@ -274,7 +274,7 @@ static void short_replies_come_through(void **state)
 	assert_int_equal(failed, 6000 - 6000 / 8);
 }
 
-static void a_read_only_volume_is_not_written(void **state)
+static void read_only_export_rejects_writes(void **state)
 {
 	struct nbd_handle *nbd = *state;
 	uint8_t bytes[512] = { 0 };
@@ -290,23 +290,23 @@ static void a_read_only_volume_is_not_written(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest writable[] = {
-		cmocka_unit_test(data_of_all_sizes_comes_back),
-		cmocka_unit_test(wrong_requests_are_refused),
-		cmocka_unit_test(zeroes_are_written),
-		cmocka_unit_test(fast_zeroes_are_fast_or_refused),
-		cmocka_unit_test(trim_is_taken_where_offered),
-		cmocka_unit_test(each_name_opens_the_map),
-		cmocka_unit_test(connections_see_one_volume),
-		cmocka_unit_test(depth_has_no_limit_for_the_client),
-		cmocka_unit_test(bytes_have_no_limit_for_the_client),
-		cmocka_unit_test(a_client_may_vanish),
+		cmocka_unit_test(writes_of_all_sizes_are_read_back),
+		cmocka_unit_test(unaligned_or_out_of_range_requests_are_rejected),
+		cmocka_unit_test(write_zeroes_clears_the_requested_range),
+		cmocka_unit_test(fast_zero_succeeds_only_if_advertised),
+		cmocka_unit_test(trim_succeeds_only_if_advertised),
+		cmocka_unit_test(map_opens_by_default_name_alias_or_wwid),
+		cmocka_unit_test(write_is_visible_on_another_connection),
+		cmocka_unit_test(reads_beyond_the_request_limit_all_complete),
+		cmocka_unit_test(reads_beyond_the_memory_limit_all_complete),
+		cmocka_unit_test(server_survives_disconnect_with_io_in_flight),
 	};
 	const struct CMUnitTest read_only[] = {
-		cmocka_unit_test(a_read_only_volume_is_not_written),
+		cmocka_unit_test(read_only_export_rejects_writes),
 	};
 
 	const struct CMUnitTest short_replies[] = {
-		cmocka_unit_test(short_replies_come_through),
+		cmocka_unit_test(short_responses_do_not_stall_coalescing),
 	};
 
 	if (argc > 1 && strcmp(argv[1], "--short-replies") == 0)

@@ -20,14 +20,14 @@
 #define REINSTATE_TIMEOUT_MS 5000
 #define BLOCK 4096
 
-enum { LOST_WRITE, LATER_WRITE, LATER_READ, OTHER_WRITE, COUNT };
+enum { UNACKED_WRITE, LATER_WRITE, LATER_READ, OTHER_WRITE, COUNT };
 
-struct story {
+struct io_test {
 	struct nbd_handle *nbd;
 	uint64_t start_ms;
 	int64_t cookies[COUNT];
 	uint64_t done_ms[COUNT]; /* relative to start_ms; 0: not complete yet */
-	int place[COUNT];        /* position in completion order, from 1 */
+	int position[COUNT];        /* position in completion order, from 1 */
 	int completed;
 	uint8_t data[COUNT][BLOCK];
 };
@@ -45,89 +45,89 @@ static uint64_t now_ms(void)
  * start_ms, is reached.
  * @wanted: COUNT waits for all I/Os
  */
-static void run_until(struct story *story, int wanted, uint64_t until_ms)
+static void run_until(struct io_test *io_test, int wanted, uint64_t until_ms)
 {
 	for (;;) {
-		const uint64_t passed_ms = now_ms() - story->start_ms;
+		const uint64_t passed_ms = now_ms() - io_test->start_ms;
 
 		for (int i = 0; i < COUNT; i++) {
 			int completed;
 
-			if (story->cookies[i] <= 0 || story->done_ms[i])
+			if (io_test->cookies[i] <= 0 || io_test->done_ms[i])
 				continue;
-			completed = nbd_aio_command_completed(story->nbd, (uint64_t)story->cookies[i]);
+			completed = nbd_aio_command_completed(io_test->nbd, (uint64_t)io_test->cookies[i]);
 			assert_int_not_equal(completed, -1);
 			if (!completed)
 				continue;
-			story->done_ms[i] = passed_ms;
-			story->place[i] = ++story->completed;
+			io_test->done_ms[i] = passed_ms;
+			io_test->position[i] = ++io_test->completed;
 		}
-		if (passed_ms >= until_ms || story->completed == COUNT ||
-		    (wanted < COUNT && story->done_ms[wanted]))
+		if (passed_ms >= until_ms || io_test->completed == COUNT ||
+		    (wanted < COUNT && io_test->done_ms[wanted]))
 			return;
-		nbd_poll(story->nbd, 5);
+		nbd_poll(io_test->nbd, 5);
 	}
 }
 
-static void overlapping_io_keeps_its_order(void **state)
+static void overlapping_io_waits_for_unacked_write(void **state)
 {
-	struct story *story = *state;
+	struct io_test *io_test = *state;
 	uint8_t after[BLOCK];
 
-	memset(story->data[LOST_WRITE], 'a', BLOCK);
-	memset(story->data[LATER_WRITE], 'b', BLOCK);
-	memset(story->data[OTHER_WRITE], 'c', BLOCK);
-	story->start_ms = now_ms();
-	story->cookies[LOST_WRITE] =
-		nbd_aio_pwrite(story->nbd, story->data[LOST_WRITE], BLOCK, 0, NBD_NULL_COMPLETION, 0);
-	run_until(story, COUNT, PATH_TIMEOUT_MS + 200); /* the path has failed by then */
-	assert_int_equal(story->done_ms[LOST_WRITE], 0);
+	memset(io_test->data[UNACKED_WRITE], 'a', BLOCK);
+	memset(io_test->data[LATER_WRITE], 'b', BLOCK);
+	memset(io_test->data[OTHER_WRITE], 'c', BLOCK);
+	io_test->start_ms = now_ms();
+	io_test->cookies[UNACKED_WRITE] =
+		nbd_aio_pwrite(io_test->nbd, io_test->data[UNACKED_WRITE], BLOCK, 0, NBD_NULL_COMPLETION, 0);
+	run_until(io_test, COUNT, PATH_TIMEOUT_MS + 200); /* the path has failed by then */
+	assert_int_equal(io_test->done_ms[UNACKED_WRITE], 0);
 
 	/* These two overlap only half of the first write, which is enough to delay them. */
-	story->cookies[LATER_WRITE] = nbd_aio_pwrite(story->nbd, story->data[LATER_WRITE], BLOCK,
+	io_test->cookies[LATER_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[LATER_WRITE], BLOCK,
 						     BLOCK / 2, NBD_NULL_COMPLETION, 0);
-	story->cookies[LATER_READ] = nbd_aio_pread(story->nbd, story->data[LATER_READ], BLOCK,
+	io_test->cookies[LATER_READ] = nbd_aio_pread(io_test->nbd, io_test->data[LATER_READ], BLOCK,
 						   BLOCK / 2, NBD_NULL_COMPLETION, 0);
-	story->cookies[OTHER_WRITE] = nbd_aio_pwrite(story->nbd, story->data[OTHER_WRITE], BLOCK,
+	io_test->cookies[OTHER_WRITE] = nbd_aio_pwrite(io_test->nbd, io_test->data[OTHER_WRITE], BLOCK,
 						     BLOCK * 2, NBD_NULL_COMPLETION, 0);
-	run_until(story, OTHER_WRITE, PATH_TIMEOUT_MS + REINSTATE_TIMEOUT_MS - 500);
-	assert_int_not_equal(story->done_ms[OTHER_WRITE], 0); /* this write does not overlap */
-	assert_int_equal(story->done_ms[LOST_WRITE], 0);
-	assert_int_equal(story->done_ms[LATER_WRITE], 0);
-	assert_int_equal(story->done_ms[LATER_READ], 0);
+	run_until(io_test, OTHER_WRITE, PATH_TIMEOUT_MS + REINSTATE_TIMEOUT_MS - 500);
+	assert_int_not_equal(io_test->done_ms[OTHER_WRITE], 0); /* this write does not overlap */
+	assert_int_equal(io_test->done_ms[UNACKED_WRITE], 0);
+	assert_int_equal(io_test->done_ms[LATER_WRITE], 0);
+	assert_int_equal(io_test->done_ms[LATER_READ], 0);
 
-	run_until(story, COUNT, PATH_TIMEOUT_MS + REINSTATE_TIMEOUT_MS + 20000);
-	assert_int_equal(story->completed, COUNT);
-	assert_true(story->place[LOST_WRITE] < story->place[LATER_WRITE]);
-	assert_true(story->place[LATER_WRITE] < story->place[LATER_READ]);
-	assert_memory_equal(story->data[LATER_READ], story->data[LATER_WRITE], BLOCK);
-	assert_int_equal(nbd_pread(story->nbd, after, BLOCK, 0, 0), 0);
-	assert_memory_equal(after, story->data[LOST_WRITE], BLOCK / 2);
-	assert_memory_equal(after + BLOCK / 2, story->data[LATER_WRITE], BLOCK / 2);
+	run_until(io_test, COUNT, PATH_TIMEOUT_MS + REINSTATE_TIMEOUT_MS + 20000);
+	assert_int_equal(io_test->completed, COUNT);
+	assert_true(io_test->position[UNACKED_WRITE] < io_test->position[LATER_WRITE]);
+	assert_true(io_test->position[LATER_WRITE] < io_test->position[LATER_READ]);
+	assert_memory_equal(io_test->data[LATER_READ], io_test->data[LATER_WRITE], BLOCK);
+	assert_int_equal(nbd_pread(io_test->nbd, after, BLOCK, 0, 0), 0);
+	assert_memory_equal(after, io_test->data[UNACKED_WRITE], BLOCK / 2);
+	assert_memory_equal(after + BLOCK / 2, io_test->data[LATER_WRITE], BLOCK / 2);
 }
 
 static int set_up(void **state)
 {
-	struct story *story = calloc(1, sizeof(*story));
+	struct io_test *io_test = calloc(1, sizeof(*io_test));
 
-	story->nbd = nbd_create();
-	*state = story;
-	return nbd_connect_unix(story->nbd, getenv("PATHD_NBD_SOCKET"));
+	io_test->nbd = nbd_create();
+	*state = io_test;
+	return nbd_connect_unix(io_test->nbd, getenv("PATHD_NBD_SOCKET"));
 }
 
 static int tear_down(void **state)
 {
-	struct story *story = *state;
+	struct io_test *io_test = *state;
 
-	nbd_close(story->nbd);
-	free(story);
+	nbd_close(io_test->nbd);
+	free(io_test);
 	return 0;
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(overlapping_io_keeps_its_order, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(overlapping_io_waits_for_unacked_write, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("order", tests, NULL, NULL);

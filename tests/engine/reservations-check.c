@@ -21,8 +21,8 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define PATIENCE_MS 20000 /* generous, because the host may be under heavy load */
-#define SILENCE_MS 300    /* how long to wait before concluding that no reply will arrive */
+#define TIMEOUT_MS 20000 /* generous, because the host may be under heavy load */
+#define NO_REPLY_MS 300    /* how long to wait before concluding that no reply will arrive */
 #define MUTE_BYTE (2048 * 512) /* the target never completes I/O that starts here */
 
 #define PEER 0
@@ -52,21 +52,21 @@ static uint8_t persistent_reserve_out(uint32_t session_id, enum action action, u
 		.data_out = true,
 		.data = parameters,
 		.data_length = sizeof(parameters),
-		.timeout_ms = PATIENCE_MS,
+		.timeout_ms = TIMEOUT_MS,
 	};
 	struct plane_result result;
 
 	put_be64(parameters, key);
 	put_be64(parameters + 8, service_key);
 	result = rig_execute(&rig, &command);
-	assert_int_equal(result.outcome, PLANE_OUTCOME_ANSWERED);
+	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	return result.status;
 }
 
-static struct plane_result reset_unit(uint32_t session_id)
+static struct plane_result reset_lun(uint32_t session_id)
 {
 	struct plane_command command = { .session_id = session_id, .reset = true,
-					 .timeout_ms = PATIENCE_MS };
+					 .timeout_ms = TIMEOUT_MS };
 
 	return rig_execute(&rig, &command);
 }
@@ -98,7 +98,7 @@ static int tear_down(void **state)
 	struct plane_command clear = {
 		.cdb = { 0x5f, 6, [8] = 24 }, .cdb_length = 10, .data_out = true,
 		.data = (uint8_t[24]){ [15] = PEER_KEY }, .data_length = 24,
-		.timeout_ms = PATIENCE_MS,
+		.timeout_ms = TIMEOUT_MS,
 	};
 
 	close(client);
@@ -118,7 +118,7 @@ static void reserve_by_peer(void)
 
 /* ---- NBD client ---- */
 
-static void ask(uint16_t command, uint64_t offset)
+static void send_request(uint16_t command, uint64_t offset)
 {
 	uint8_t request[28 + 512] = { 0 };
 	const size_t length = command == NBD_WRITE ? sizeof(request) : 28;
@@ -141,24 +141,24 @@ static bool has_reply(void *owner)
  * receive_reply - return the error field of the next NBD reply, or NO_REPLY on timeout. The payload
  * of a successful read is not consumed.
  */
-static int reply(uint32_t patience_ms)
+static int receive_reply(uint32_t wait_ms)
 {
 	uint8_t header[16];
 
-	if (!rig_run(&rig, has_reply, NULL, patience_ms))
+	if (!rig_run(&rig, has_reply, NULL, wait_ms))
 		return NO_REPLY;
 	assert_int_equal(recv(client, header, sizeof(header), MSG_WAITALL), sizeof(header));
 	return (int)get_be32(header + 4);
 }
 
-static bool has_verdicts(void *owner)
+static bool has_io_results(void *owner)
 {
 	return rig.seen.verdicts >= *(unsigned int *)owner;
 }
 
-static void await_verdicts(unsigned int count)
+static void await_io_results(unsigned int count)
 {
-	assert_true(rig_run(&rig, has_verdicts, &count, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_io_results, &count, TIMEOUT_MS));
 }
 
 /**
@@ -180,12 +180,12 @@ static void block(bool blocked)
 
 /* ---- commands ---- */
 
-static void reservation_commands_are_carried_out(void **state)
+static void reserve_in_and_out_commands_are_executed(void **state)
 {
 	uint8_t keys[64];
 	struct plane_command read_keys = {
 		.session_id = OURS, .cdb = { 0x5e, [8] = sizeof(keys) }, .cdb_length = 10,
-		.data = keys, .data_length = sizeof(keys), .timeout_ms = PATIENCE_MS,
+		.data = keys, .data_length = sizeof(keys), .timeout_ms = TIMEOUT_MS,
 	};
 	struct plane_result result;
 
@@ -199,7 +199,7 @@ static void reservation_commands_are_carried_out(void **state)
 	assert_int_equal(get_be64(keys + 16), OUR_KEY);
 }
 
-static bool both_were_sent_again(void *owner)
+static bool both_were_retried(void *owner)
 {
 	struct plane_path_stats peer, ours;
 
@@ -208,7 +208,7 @@ static bool both_were_sent_again(void *owner)
 	       peer.retries > 0 && ours.retries > 0;
 }
 
-static bool two_are_on_their_way(void *owner)
+static bool two_are_in_flight(void *owner)
 {
 	struct plane_session_stats peer, ours;
 
@@ -217,7 +217,7 @@ static bool two_are_on_their_way(void *owner)
 	return peer.inflight == 1 && ours.inflight == 1;
 }
 
-static bool one_is_on_its_way(void *owner)
+static bool one_is_in_flight(void *owner)
 {
 	struct plane_session_stats peer, ours;
 
@@ -226,142 +226,142 @@ static bool one_is_on_its_way(void *owner)
 	return peer.inflight + ours.inflight == 1;
 }
 
-static void a_reset_brings_back_what_the_unit_dropped(void **state)
+static void lun_reset_resends_aborted_io_on_all_paths(void **state)
 {
 	struct plane_result result;
 
 	rig.paths[PEER].unusable = false;
 	assert_true(rig_publish(&rig));
-	ask(NBD_READ, MUTE_BYTE);
+	send_request(NBD_READ, MUTE_BYTE);
 	/*
 	 * Wait before sending the second read: the engine sends small I/Os that arrive together on
 	 * the same path.
 	 */
-	assert_true(rig_run(&rig, one_is_on_its_way, NULL, PATIENCE_MS));
-	ask(NBD_READ, MUTE_BYTE);
-	assert_true(rig_run(&rig, two_are_on_their_way, NULL, PATIENCE_MS));
-	result = reset_unit(PEER);
-	assert_int_equal(result.outcome, PLANE_OUTCOME_ANSWERED);
+	assert_true(rig_run(&rig, one_is_in_flight, NULL, TIMEOUT_MS));
+	send_request(NBD_READ, MUTE_BYTE);
+	assert_true(rig_run(&rig, two_are_in_flight, NULL, TIMEOUT_MS));
+	result = reset_lun(PEER);
+	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	assert_int_equal(result.status, SCSI_GOOD);
 	/* Both reads must be resent long before their command timeout, without failing a path. */
-	assert_true(rig_run(&rig, both_were_sent_again, NULL, PATIENCE_MS));
-	assert_true(rig_run(&rig, two_are_on_their_way, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, both_were_retried, NULL, TIMEOUT_MS));
+	assert_true(rig_run(&rig, two_are_in_flight, NULL, TIMEOUT_MS));
 	assert_int_equal(rig.seen.downs, 0);
 	assert_int_equal(rig.seen.starved, 0);
 }
 
-static void a_reset_without_a_session_is_not_sent(void **state)
+static void lun_reset_without_session_is_not_sent(void **state)
 {
-	assert_int_equal(reset_unit(5).outcome, PLANE_OUTCOME_NOT_SENT);
+	assert_int_equal(reset_lun(5).outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
 /* ---- maps that use persistent reservations (->protected) ---- */
 
-static void a_conflict_goes_up_where_nobody_looks_at_keys(void **state)
+static void conflict_on_unprotected_map_fails_with_eperm(void **state)
 {
 	rig.protected = false;
 	assert_true(rig_publish(&rig));
 	reserve_by_peer();
-	ask(NBD_WRITE, 0);
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
+	send_request(NBD_WRITE, 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
 	assert_int_equal(rig.seen.starved, 0);
 }
 
-static void a_conflict_waits_for_the_check_and_a_path(void **state)
+static void conflict_holds_io_until_key_check_and_usable_path(void **state)
 {
 	reserve_by_peer();
-	ask(NBD_WRITE, 0);
-	await_verdicts(1);
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	send_request(NBD_WRITE, 0);
+	await_io_results(1);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	rig.paths[OURS].admission++; /* enable the path, but report no check of the keys */
 	assert_true(rig_publish(&rig));
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	publish_check(false);
-	assert_int_equal(reply(PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 	assert_int_equal(rig.seen.verdicts, 1);
 }
 
-static void a_path_with_a_conflict_is_out_until_admitted(void **state)
+static void conflict_disables_path_until_it_is_reenabled(void **state)
 {
 	reserve_by_peer();
-	ask(NBD_WRITE, 0);
-	await_verdicts(1);
+	send_request(NBD_WRITE, 0);
+	await_io_results(1);
 	publish_check(false);
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	assert_int_equal(rig.seen.verdicts, 1); /* the write was not resent */
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	publish_check(true);
-	assert_int_equal(reply(PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 }
 
-static void another_path_takes_what_met_a_conflict(void **state)
+static void conflicting_io_is_retried_on_another_path(void **state)
 {
 	reserve_by_peer();
-	ask(NBD_WRITE, 0);
-	await_verdicts(1);
+	send_request(NBD_WRITE, 0);
+	await_io_results(1);
 	rig.paths[PEER].unusable = false;
 	publish_check(false);
-	assert_int_equal(reply(PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 }
 
-static void conflicts_without_end_go_up(void **state)
+static void repeated_conflicts_fail_with_eperm(void **state)
 {
 	reserve_by_peer();
-	ask(NBD_WRITE, 0);
+	send_request(NBD_WRITE, 0);
 	for (unsigned int held = 1; held <= 4; held++) {
-		await_verdicts(held); /* every conflict is reported, even in quick succession */
-		assert_int_equal(reply(0), NO_REPLY);
+		await_io_results(held); /* every conflict is reported, even in quick succession */
+		assert_int_equal(receive_reply(0), NO_REPLY);
 		publish_check(true);
 	}
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
 }
 
-static void a_preempted_attention_is_held_too(void **state)
+static void preempted_unit_attention_holds_io_until_key_check(void **state)
 {
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	reserve_by_peer();
 	assert_int_equal(persistent_reserve_out(PEER, PREEMPT, PEER_KEY, OUR_KEY), SCSI_GOOD);
-	ask(NBD_READ, 0); /* the reservation type allows reads */
-	await_verdicts(1);
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	send_request(NBD_READ, 0); /* the reservation type allows reads */
+	await_io_results(1);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	publish_check(true);
-	assert_int_equal(reply(PATIENCE_MS), 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 }
 
 /* ---- maps that reject all I/O (->blocked) ---- */
 
-static void a_blocked_map_refuses_what_was_held_and_what_is_new(void **state)
+static void blocked_map_fails_held_queued_and_new_io(void **state)
 {
 	reserve_by_peer();
-	ask(NBD_WRITE, 0);
-	await_verdicts(1);
-	ask(NBD_WRITE, 4096); /* queued, because no path is usable */
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	send_request(NBD_WRITE, 0);
+	await_io_results(1);
+	send_request(NBD_WRITE, 4096); /* queued, because no path is usable */
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	block(true);
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
-	ask(NBD_WRITE, 0);
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
+	send_request(NBD_WRITE, 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
 
 	assert_int_equal(persistent_reserve_out(OURS, REGISTER, 0, OUR_KEY), SCSI_GOOD);
 	rig.paths[OURS].admission++;
 	block(false);
-	ask(NBD_WRITE, 0);
-	assert_int_equal(reply(PATIENCE_MS), 0);
+	send_request(NBD_WRITE, 0);
+	assert_int_equal(receive_reply(TIMEOUT_MS), 0);
 }
 
-static void a_blocked_map_sends_nothing_again(void **state)
+static void blocked_map_does_not_resend_aborted_io(void **state)
 {
 	struct plane_session_stats stats;
 
-	ask(NBD_WRITE, MUTE_BYTE);
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	send_request(NBD_WRITE, MUTE_BYTE);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	block(true);
 	/* the outcome of the write is still unknown */
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
-	assert_int_equal(reset_unit(OURS).status, SCSI_GOOD);
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
+	assert_int_equal(reset_lun(OURS).status, SCSI_GOOD);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
 	assert_true(plane_engine.session_stats(rig.plane, OURS, &stats));
 	assert_int_equal(stats.inflight, 0);
 }
@@ -371,33 +371,33 @@ static bool is_down(void *owner)
 	return rig.seen.downs > 0;
 }
 
-static void a_blocked_map_waits_for_no_proof(void **state)
+static void blocked_map_fails_unacked_write_without_drain(void **state)
 {
-	ask(NBD_WRITE, MUTE_BYTE);
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	send_request(NBD_WRITE, MUTE_BYTE);
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	plane_engine.session_drop(rig.plane, OURS);
-	assert_true(rig_run(&rig, is_down, NULL, PATIENCE_MS));
-	assert_int_equal(reply(SILENCE_MS), NO_REPLY);
+	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
+	assert_int_equal(receive_reply(NO_REPLY_MS), NO_REPLY);
 	block(true);
-	assert_int_equal(reply(PATIENCE_MS), EPERM_ON_THE_WIRE);
+	assert_int_equal(receive_reply(TIMEOUT_MS), EPERM_ON_THE_WIRE);
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(reservation_commands_are_carried_out),
-		TEST(a_reset_brings_back_what_the_unit_dropped),
-		TEST(a_reset_without_a_session_is_not_sent),
-		TEST(a_conflict_goes_up_where_nobody_looks_at_keys),
-		TEST(a_conflict_waits_for_the_check_and_a_path),
-		TEST(a_path_with_a_conflict_is_out_until_admitted),
-		TEST(another_path_takes_what_met_a_conflict),
-		TEST(conflicts_without_end_go_up),
-		TEST(a_preempted_attention_is_held_too),
-		TEST(a_blocked_map_refuses_what_was_held_and_what_is_new),
-		TEST(a_blocked_map_sends_nothing_again),
-		TEST(a_blocked_map_waits_for_no_proof),
+		TEST(reserve_in_and_out_commands_are_executed),
+		TEST(lun_reset_resends_aborted_io_on_all_paths),
+		TEST(lun_reset_without_session_is_not_sent),
+		TEST(conflict_on_unprotected_map_fails_with_eperm),
+		TEST(conflict_holds_io_until_key_check_and_usable_path),
+		TEST(conflict_disables_path_until_it_is_reenabled),
+		TEST(conflicting_io_is_retried_on_another_path),
+		TEST(repeated_conflicts_fail_with_eperm),
+		TEST(preempted_unit_attention_holds_io_until_key_check),
+		TEST(blocked_map_fails_held_queued_and_new_io),
+		TEST(blocked_map_does_not_resend_aborted_io),
+		TEST(blocked_map_fails_unacked_write_without_drain),
 	};
 
 	return cmocka_run_group_tests_name("reservations", tests, NULL, NULL);

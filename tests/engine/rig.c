@@ -30,8 +30,8 @@ uint64_t rig_now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static void tell(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void tell(struct rig *rig, const char *format, ...)
+static void log_event(struct rig *rig, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void log_event(struct rig *rig, const char *format, ...)
 {
 	char line[512];
 	va_list arguments;
@@ -49,7 +49,7 @@ static void tell(struct rig *rig, const char *format, ...)
 
 /* ---- blocking login ---- */
 
-static int dial(const char *portal)
+static int connect_to_portal(const char *portal)
 {
 	const struct timeval wait = { 0, LOGIN_WAIT_MS * 1000 };
 	struct sockaddr_in address = { .sin_family = AF_INET };
@@ -71,7 +71,7 @@ static int dial(const char *portal)
 	return fd;
 }
 
-static int exchange(struct iscsi_login *login, int fd, struct fault *fault)
+static int login_step(struct iscsi_login *login, int fd, struct fault *fault)
 {
 	uint8_t buffer[8192];
 	const uint8_t *out;
@@ -117,27 +117,27 @@ bool rig_login(struct rig *rig, size_t index)
 		.response_timeout_ms = 10000,
 		.login_timeout_ms = 15000,
 	};
-	cleanup(closep) int fd = dial(rig->options.portals[index]);
+	cleanup(closep) int fd = connect_to_portal(rig->options.portals[index]);
 	struct fault fault = { 0 };
-	int action, handed;
+	int action, session_fd;
 
 	if (fd < 0)
 		return false;
 	action = iscsi_login_start(login, &config, rig_now_ms(), &fault);
 	while (action == ISCSI_LOGIN_WAIT || action == ISCSI_LOGIN_SEND)
-		action = exchange(login, fd, &fault);
+		action = login_step(login, fd, &fault);
 	if (action != ISCSI_LOGIN_FINISH) {
-		tell(rig, "login %zu failed: %s", index, fault.text);
+		log_event(rig, "login %zu failed: %s", index, fault.text);
 		return false;
 	}
-	handed = fd;
+	session_fd = fd;
 	fd = -1;
-	if (attach(rig, index, login, handed, &fault) < 0) {
+	if (attach(rig, index, login, session_fd, &fault) < 0) {
 		fprintf(stderr, "attach: %s\n", fault.text);
 		return false;
 	}
 	rig->paths[index].up = true;
-	tell(rig, "up %zu nexus %u", index, rig->paths[index].nexus);
+	log_event(rig, "up %zu nexus %u", index, rig->paths[index].nexus);
 	return true;
 }
 
@@ -154,8 +154,8 @@ static int on_retry(sd_event_source *source, uint64_t now_us, void *userdata)
 		sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 		return 0;
 	}
-	if (!rig->options.no_proof)
-		plane_engine.session_proven(rig->plane, (uint32_t)index, path->lost_nexus, NULL);
+	if (!rig->options.no_drain_on_login)
+		plane_engine.session_drained(rig->plane, (uint32_t)index, path->lost_nexus, NULL);
 	rig_publish(rig);
 	return 0;
 }
@@ -164,12 +164,12 @@ static int on_reinstate_timeout(sd_event_source *source, uint64_t now_us, void *
 {
 	const struct rig_path *path = userdata;
 
-	plane_engine.session_proven(path->rig->plane, (uint32_t)(path - path->rig->paths),
+	plane_engine.session_drained(path->rig->plane, (uint32_t)(path - path->rig->paths),
 				    path->lost_nexus, NULL);
 	return 0;
 }
 
-static void wait_for_proof(struct rig *rig, size_t index)
+static void start_reinstate_timer(struct rig *rig, size_t index)
 {
 	struct rig_path *path = &rig->paths[index];
 
@@ -196,13 +196,13 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 	rig->paths[session_id].lost_nexus = nexus;
 	rig->seen.downs++;
 	rig->seen.last_reason = reason;
-	tell(rig, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason, fault->text);
-	wait_for_proof(rig, session_id);
+	log_event(rig, "down %u nexus %u reason %d: %s", session_id, nexus, (int)reason, fault->text);
+	start_reinstate_timer(rig, session_id);
 	if (!rig->options.stay_down)
 		retry_soon(rig, session_id);
 }
 
-static void on_session_doubted(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
 {
 	struct rig *rig = owner;
 
@@ -212,19 +212,19 @@ static void on_session_doubted(void *owner, uint32_t session_id, uint64_t doubts
 static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 			     const struct plane_async *async)
 {
-	tell(owner, "async %u event %u", session_id, async->event);
+	log_event(owner, "async %u event %u", session_id, async->event);
 }
 
-static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			    const struct dsm_rule *rule)
 {
 	struct rig *rig = owner;
 
 	rig->seen.verdicts++;
-	tell(rig, "verdict path %u: %s", path_id, rule->name);
+	log_event(rig, "verdict path %u: %s", path_id, rule->name);
 }
 
-static void on_map_starved(void *owner, uint32_t map_id, bool starved)
+static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
 	struct rig *rig = owner;
 
@@ -232,7 +232,7 @@ static void on_map_starved(void *owner, uint32_t map_id, bool starved)
 		rig->seen.starved++;
 	else
 		rig->seen.fed++;
-	tell(rig, starved ? "starved" : "fed");
+	log_event(rig, starved ? "starved" : "fed");
 }
 
 static void on_map_expired(void *owner, uint32_t map_id)
@@ -240,7 +240,7 @@ static void on_map_expired(void *owner, uint32_t map_id)
 	struct rig *rig = owner;
 
 	rig->seen.expired++;
-	tell(rig, "expired");
+	log_event(rig, "expired");
 }
 
 static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
@@ -248,7 +248,7 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 	struct rig *rig = owner;
 
 	rig->seen.clients = clients;
-	tell(rig, "clients %u", clients);
+	log_event(rig, "clients %u", clients);
 }
 
 static void on_map_full(void *owner, uint32_t map_id, const char *why)
@@ -256,15 +256,15 @@ static void on_map_full(void *owner, uint32_t map_id, const char *why)
 	struct rig *rig = owner;
 
 	rig->seen.full = why;
-	tell(rig, "%s", why ? why : "place");
+	log_event(rig, "%s", why ? why : "place");
 }
 
 static const struct plane_events events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
-	.session_doubted = on_session_doubted,
-	.path_verdict = on_path_verdict,
-	.map_starved = on_map_starved,
+	.session_luns_suspect = on_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_no_path_changed,
 	.map_expired = on_map_expired,
 	.map_clients = on_map_clients,
 	.map_full = on_map_full,
@@ -286,34 +286,34 @@ bool rig_run(struct rig *rig, bool (*condition)(void *owner), void *owner, uint3
 	return true;
 }
 
-struct waited {
+struct completion {
 	bool done;
 	struct plane_result result;
 };
 
 static void on_executed(struct plane_command *command, const struct plane_result *result)
 {
-	struct waited *waited = command->owner;
+	struct completion *completion = command->owner;
 
-	waited->done = true;
-	waited->result = *result;
+	completion->done = true;
+	completion->result = *result;
 }
 
 static bool is_done(void *owner)
 {
-	return ((struct waited *)owner)->done;
+	return ((struct completion *)owner)->done;
 }
 
 struct plane_result rig_execute(struct rig *rig, struct plane_command *command)
 {
-	struct waited waited = { 0 };
+	struct completion completion = { 0 };
 
 	command->done = on_executed;
-	command->owner = &waited;
+	command->owner = &completion;
 	plane_engine.execute(rig->plane, command);
-	if (!rig_run(rig, is_done, &waited, 20000))
+	if (!rig_run(rig, is_done, &completion, 20000))
 		errx(1, "a SCSI command did not complete within 20 s");
-	return waited.result;
+	return completion.result;
 }
 
 static bool read_capacity(struct rig *rig)
@@ -328,7 +328,7 @@ static bool read_capacity(struct rig *rig)
 
 		command.cdb_length = (uint8_t)scsi_cdb_read_capacity_16(command.cdb, sizeof(data));
 		result = rig_execute(rig, &command);
-		if (result.outcome != PLANE_OUTCOME_ANSWERED || result.status != SCSI_GOOD)
+		if (result.outcome != PLANE_OUTCOME_RESPONSE || result.status != SCSI_GOOD)
 			continue;
 		rig->unit.capacity_blocks = get_be64(data) + 1;
 		rig->unit.block_size = get_be32(data + 8);

@@ -32,7 +32,7 @@ struct rig_options {
 	uint64_t claim_bytes; /* capacity to publish; 0: the real capacity of the LUN */
 	bool stay_down;   /* do not reconnect a failed session */
 	uint32_t reinstate_ms; /* longest hold of unacknowledged writes; default 3000 */
-	bool no_proof;         /* a reconnect does not release unacknowledged writes */
+	bool no_drain_on_login;         /* a reconnect does not release unacknowledged writes */
 	const struct plane_nbd *nbd; /* NULL: the engine's defaults */
 	bool verbose;     /* print each event to stdout */
 	void (*on_event)(void *owner, const char *line);
@@ -68,7 +68,7 @@ struct rig {
 	sd_event *event;
 	struct plane *plane;
 	struct rig_path paths[RIG_PATHS_MAX];
-	struct plane_unit unit;
+	struct plane_lun unit;
 	bool protected; /* these three are copied to struct plane_map_config */
 	bool blocked;
 	uint32_t checks;

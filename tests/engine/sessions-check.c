@@ -22,7 +22,7 @@
 #include "pathd/scsi-cdb.h"
 #include "rig.h"
 
-#define PATIENCE_MS 20000 /* generous, because the host may be under heavy load */
+#define TIMEOUT_MS 20000 /* generous, because the host may be under heavy load */
 
 static struct rig rig;
 
@@ -51,12 +51,12 @@ static bool is_down(void *owner)
 	return rig.seen.downs > 0;
 }
 
-static bool is_starved(void *owner)
+static bool has_no_path(void *owner)
 {
 	return rig.seen.starved > 0;
 }
 
-static bool is_fed(void *owner)
+static bool has_path_again(void *owner)
 {
 	return rig.seen.fed > 0;
 }
@@ -71,24 +71,24 @@ static struct plane_command test_unit_ready(uint32_t session_id, uint64_t lun)
 	struct plane_command command = {
 		.session_id = session_id,
 		.lun = lun,
-		.timeout_ms = PATIENCE_MS,
+		.timeout_ms = TIMEOUT_MS,
 	};
 
 	command.cdb_length = (uint8_t)scsi_cdb_test_unit_ready(command.cdb);
 	return command;
 }
 
-static void commands_are_answered(void **state)
+static void commands_return_status_data_and_sense(void **state)
 {
 	struct plane_command command = test_unit_ready(1, 0);
 	struct plane_result result = rig_execute(&rig, &command);
 	uint8_t data[96];
 
-	assert_int_equal(result.outcome, PLANE_OUTCOME_ANSWERED);
+	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	assert_int_equal(result.status, SCSI_GOOD);
 
 	command = (struct plane_command){ .data = data, .data_length = sizeof(data),
-					  .timeout_ms = PATIENCE_MS };
+					  .timeout_ms = TIMEOUT_MS };
 	command.cdb_length = (uint8_t)scsi_cdb_inquiry(command.cdb, sizeof(data));
 	result = rig_execute(&rig, &command);
 	assert_int_equal(result.status, SCSI_GOOD);
@@ -97,7 +97,7 @@ static void commands_are_answered(void **state)
 	/* A command to a LUN that does not exist must return sense data. */
 	command = test_unit_ready(0, scsi_lun_from_number(77));
 	result = rig_execute(&rig, &command);
-	assert_int_equal(result.outcome, PLANE_OUTCOME_ANSWERED);
+	assert_int_equal(result.outcome, PLANE_OUTCOME_RESPONSE);
 	assert_int_equal(result.status, SCSI_CHECK_CONDITION);
 	assert_true(result.sense_length >= 14);
 }
@@ -109,65 +109,65 @@ static void commands_without_a_session_are_not_sent(void **state)
 	assert_int_equal(rig_execute(&rig, &command).outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
-static void a_session_is_attached_once(void **state)
+static void attaching_an_attached_session_fails(void **state)
 {
 	/*
 	 * The engine rejects the second attach. The target treats the login as session
 	 * reinstatement and closes the old connection, after which an attach succeeds.
 	 */
 	assert_false(rig_login(&rig, 0));
-	assert_true(rig_run(&rig, is_down, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
 	assert_true(rig_login(&rig, 0));
 }
 
-static void logout_ends_in_peace(void **state)
+static void logout_closes_session_with_reason_logout(void **state)
 {
 	struct plane_session_stats stats;
 
 	plane_engine.session_logout(rig.plane, 0, 1000);
-	assert_true(rig_run(&rig, is_down, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
 	assert_int_equal(rig.seen.last_reason, PLANE_DOWN_LOGOUT);
 	assert_true(plane_engine.session_stats(rig.plane, 0, &stats));
 	assert_int_equal(stats.nexus, 0);
 }
 
-static void drop_closes_at_once(void **state)
+static void drop_closes_session_immediately(void **state)
 {
 	struct plane_command command = test_unit_ready(0, 0);
 
 	plane_engine.session_drop(rig.plane, 0);
 	assert_int_equal(rig_execute(&rig, &command).outcome, PLANE_OUTCOME_NOT_SENT);
-	assert_true(rig_run(&rig, is_down, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, is_down, NULL, TIMEOUT_MS));
 	assert_int_equal(rig.seen.last_reason, PLANE_DOWN_DROPPED);
 }
 
-static void a_path_of_an_older_nexus_carries_nothing(void **state)
+static void path_with_stale_nexus_is_not_used(void **state)
 {
 	rig.paths[0].nexus--;
 	rig.paths[1].nexus--;
 	assert_true(rig_publish(&rig));
-	assert_true(rig_run(&rig, is_starved, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_no_path, NULL, TIMEOUT_MS));
 	rig.seen.starved = 0;
 	rig.paths[1].nexus++;
 	assert_true(rig_publish(&rig));
-	assert_true(rig_run(&rig, is_fed, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_path_again, NULL, TIMEOUT_MS));
 	assert_int_equal(rig.seen.starved, 0);
 }
 
-static void a_path_that_is_not_usable_carries_nothing(void **state)
+static void unusable_path_is_not_used(void **state)
 {
 	rig.paths[0].unusable = true;
 	rig.paths[1].unusable = true;
 	assert_true(rig_publish(&rig));
-	assert_true(rig_run(&rig, is_starved, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_no_path, NULL, TIMEOUT_MS));
 	rig.seen.starved = 0;
 	rig.paths[1].unusable = false;
 	assert_true(rig_publish(&rig));
-	assert_true(rig_run(&rig, is_fed, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_path_again, NULL, TIMEOUT_MS));
 	assert_int_equal(rig.seen.starved, 0);
 }
 
-static void wrong_maps_are_refused(void **state)
+static void invalid_map_config_is_rejected(void **state)
 {
 	struct plane_map_config config = {
 		.map_id = 9,
@@ -176,20 +176,20 @@ static void wrong_maps_are_refused(void **state)
 		.policy = policy_find("round-robin"),
 		.rr_min_io = 1,
 	};
-	struct plane_map_config wrong[6];
+	struct plane_map_config invalid[6];
 	struct fault fault;
 
-	for (size_t i = 0; i < ARRAY_SIZE(wrong); i++)
-		wrong[i] = config;
-	wrong[0].name = "../evil";
-	wrong[1].name = "";
-	wrong[2].unit.block_size = 520;
-	wrong[3].unit.capacity_blocks = UINT64_MAX;
-	wrong[4].rr_min_io = 0;
-	wrong[5].path_count = POLICY_PATHS_MAX + 1;
-	for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++)
+		invalid[i] = config;
+	invalid[0].name = "../evil";
+	invalid[1].name = "";
+	invalid[2].unit.block_size = 520;
+	invalid[3].unit.capacity_blocks = UINT64_MAX;
+	invalid[4].rr_min_io = 0;
+	invalid[5].path_count = POLICY_PATHS_MAX + 1;
+	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++) {
 		memset(&fault, 0, sizeof(fault));
-		assert_int_equal(plane_engine.map_publish(rig.plane, &wrong[i], &fault), -EINVAL);
+		assert_int_equal(plane_engine.map_publish(rig.plane, &invalid[i], &fault), -EINVAL);
 		assert_string_not_equal(fault.text, "");
 	}
 	assert_int_equal(plane_engine.map_publish(rig.plane, &config, &fault), 0);
@@ -197,7 +197,7 @@ static void wrong_maps_are_refused(void **state)
 	assert_int_equal(plane_engine.map_publish(rig.plane, &config, &fault), -EINVAL);
 }
 
-static void a_removed_map_is_gone(void **state)
+static void map_remove_deletes_socket_and_statistics(void **state)
 {
 	struct plane_map_stats stats;
 	char path[512];
@@ -224,7 +224,7 @@ static bool has_no_client(void *owner)
 	return rig.seen.clients == 0;
 }
 
-static void a_resized_map_is_seen_by_the_next_client(void **state)
+static void new_client_sees_size_of_resized_map(void **state)
 {
 	const uint64_t blocks = rig.unit.capacity_blocks;
 	uint64_t before, after;
@@ -234,13 +234,13 @@ static void a_resized_map_is_seen_by_the_next_client(void **state)
 	rig.unit.capacity_blocks = blocks * 2;
 	assert_true(rig_publish(&rig));
 	/* the first client is still connected */
-	assert_true(rig_run(&rig, has_client, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_client, NULL, TIMEOUT_MS));
 	rig_run(&rig, never, NULL, 50);
 	second = rig_connect(&rig, &after);
 	assert_int_equal(after, blocks * 2 * rig.unit.block_size);
 	close(first);
 	close(second);
-	assert_true(rig_run(&rig, has_no_client, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_no_client, NULL, TIMEOUT_MS));
 }
 
 static void clients_of_a_removed_map_are_disconnected(void **state)
@@ -249,13 +249,13 @@ static void clients_of_a_removed_map_are_disconnected(void **state)
 	uint8_t byte;
 	int fd = rig_connect(&rig, &size_bytes);
 
-	assert_true(rig_run(&rig, has_client, NULL, PATIENCE_MS));
+	assert_true(rig_run(&rig, has_client, NULL, TIMEOUT_MS));
 	plane_engine.map_remove(rig.plane, RIG_MAP, true);
 	assert_int_equal(recv(fd, &byte, 1, 0), 0);
 	close(fd);
 }
 
-static void the_socket_is_for_owner_and_group(void **state)
+static void nbd_socket_has_mode_0660(void **state)
 {
 	struct stat status;
 	char path[512];
@@ -265,7 +265,7 @@ static void the_socket_is_for_owner_and_group(void **state)
 	assert_int_equal(status.st_mode & 0777, 0660);
 }
 
-static void statistics_are_there(void **state)
+static void statistics_exist_only_for_known_objects(void **state)
 {
 	struct plane_session_stats session;
 	struct plane_path_stats path;
@@ -283,7 +283,7 @@ static void statistics_are_there(void **state)
  * SO_LINGER with a timeout of 0 discards unsent data on close, even if the process is killed. Such
  * data must not reach the target later.
  */
-static void connections_end_without_sending_more(void **state)
+static void sockets_discard_unsent_data_on_close(void **state)
 {
 	size_t found = 0;
 
@@ -317,20 +317,20 @@ static void closing_with_commands_outstanding_is_safe(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(commands_are_answered, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(commands_return_status_data_and_sense, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(commands_without_a_session_are_not_sent, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_session_is_attached_once, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(logout_ends_in_peace, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(drop_closes_at_once, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_path_of_an_older_nexus_carries_nothing, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_path_that_is_not_usable_carries_nothing, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(wrong_maps_are_refused, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_removed_map_is_gone, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(a_resized_map_is_seen_by_the_next_client, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(attaching_an_attached_session_fails, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(logout_closes_session_with_reason_logout, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(drop_closes_session_immediately, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(path_with_stale_nexus_is_not_used, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(unusable_path_is_not_used, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(invalid_map_config_is_rejected, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(map_remove_deletes_socket_and_statistics, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(new_client_sees_size_of_resized_map, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(clients_of_a_removed_map_are_disconnected, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(the_socket_is_for_owner_and_group, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(statistics_are_there, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(connections_end_without_sending_more, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(nbd_socket_has_mode_0660, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(statistics_exist_only_for_known_objects, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(sockets_discard_unsent_data_on_close, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(closing_with_commands_outstanding_is_safe, set_up, tear_down),
 	};
 

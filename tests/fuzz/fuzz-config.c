@@ -14,7 +14,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void check_sentence(const struct fault *fault)
+static void check_error_message(const struct fault *fault)
 {
 	assert(fault->code < 0);
 	assert(fault->text[0]);
@@ -49,8 +49,8 @@ static void check_values(const struct config *config)
 	assert(config->chap.algorithms != 0 && (config->chap.algorithms & ~0x1e0U) == 0);
 	assert(config->claim.include_count <= CONFIG_PATTERNS_MAX);
 	assert(config->claim.exclude_count <= CONFIG_PATTERNS_MAX);
-	assert(config->claim.storage_count <= CONFIG_STORAGES_MAX);
-	config_same_storage(config, "iqn.2026-01.org.example:a", "iqn.2026-01.org.example:b");
+	assert(config->claim.same_array_count <= CONFIG_ARRAYS_MAX);
+	config_same_array(config, "iqn.2026-01.org.example:a", "iqn.2026-01.org.example:b");
 	assert((config->nbd.socket_mode & ~0777U) == 0);
 	check_map(&config->map);
 	for (size_t i = 0; i < config->device_count; i++)
@@ -69,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	text[size] = '\0';
 	if (config_load_text("fuzz.conf", text, &config, &fault) < 0) {
 		assert(!config);
-		check_sentence(&fault);
+		check_error_message(&fault);
 	} else {
 		assert(fault.code == 0);
 		check_values(config);

@@ -28,7 +28,7 @@
 
 #define PORTALS 3
 #define PATHS 32 /* administrator commands use path IDs 1 .. PATHS */
-#define GAME_MS 300000 /* less than the long reinstate-timeout */
+#define SIMULATION_MS 300000 /* less than the long reinstate-timeout */
 #define OUTAGE_MS 7000 /* more than the default one */
 
 struct daemon {
@@ -38,13 +38,13 @@ struct daemon {
 	struct manager_subscription *subscription;
 };
 
-struct game {
+struct harness {
 	struct play play;
 	struct config *config;
 	struct daemon daemon;
 	sqlite3 *database; /* keeps the in-memory database alive across restarts */
 	uint32_t refuses;  /* bit mask of the portals that refuse connections */
-	bool answered;
+	bool replied;
 	bool default_timeout; /* of reinstate-timeout */
 	bool logged_out;      /* a logout was requested in this run */
 };
@@ -63,42 +63,42 @@ static void check(int result, const struct fault *fault)
 
 static void on_event(void *owner, const struct manager_event *event)
 {
-	struct game *game = owner;
+	struct harness *harness = owner;
 	struct manager_status status;
 
-	if (!game->default_timeout || !event->name || strcmp(event->name, "write-drain-timeout") != 0)
+	if (!harness->default_timeout || !event->name || strcmp(event->name, "write-drain-timeout") != 0)
 		return;
-	manager_status(game->daemon.manager, &status);
-	if (status.paths_usable == 0 && !game->logged_out && !game->play.target.hostile) {
+	manager_status(harness->daemon.manager, &status);
+	if (status.paths_usable == 0 && !harness->logged_out && !harness->play.target.hostile) {
 		fprintf(stderr, "WRITE DRAIN ABANDONED without a usable path: %s\n", event->text);
 		abort();
 	}
-	play_believe(&game->play, false);
+	simulation_verify_reads(&harness->play, false);
 }
 
-static void start_daemon(struct game *game)
+static void start_daemon(struct harness *harness)
 {
-	struct daemon *daemon = &game->daemon;
+	struct daemon *daemon = &harness->daemon;
 	struct manager_setup setup = {
-		.event = game->play.event,
+		.event = harness->play.event,
 		.plane_ops = &plane_engine,
-		.config = game->config,
+		.config = harness->config,
 		.secret_key = secret_key,
 	};
 	struct fault fault = { 0 };
 
-	check(pool_new(game->play.event, 1, true, &daemon->pool, &fault), &fault);
-	check(store_open(play_folder(), &daemon->store, &fault), &fault);
+	check(pool_new(harness->play.event, 1, true, &daemon->pool, &fault), &fault);
+	check(store_open(simulation_directory(), &daemon->store, &fault), &fault);
 	store_attach(daemon->store, daemon->pool);
 	setup.pool = daemon->pool;
 	setup.store = daemon->store;
 	check(manager_open(&setup, &daemon->manager, &fault), &fault);
-	check(manager_subscribe(daemon->manager, 0, on_event, game, &daemon->subscription, &fault), &fault);
+	check(manager_subscribe(daemon->manager, 0, on_event, harness, &daemon->subscription, &fault), &fault);
 }
 
-static void end_daemon(struct game *game)
+static void stop_daemon(struct harness *harness)
 {
-	struct daemon *daemon = &game->daemon;
+	struct daemon *daemon = &harness->daemon;
 
 	pool_drain(daemon->pool); /* the completion callbacks still need the manager */
 	manager_unsubscribe(daemon->subscription);
@@ -108,57 +108,57 @@ static void end_daemon(struct game *game)
 	*daemon = (struct daemon){ 0 };
 }
 
-static void restart_daemon(struct game *game, bool kill)
+static void restart_daemon(struct harness *harness, bool kill)
 {
 	crash_set(kill);
-	end_daemon(game);
+	stop_daemon(harness);
 	crash_set(false);
-	start_daemon(game);
+	start_daemon(harness);
 }
 
 static void on_done(void *owner, const struct fault *fault)
 {
-	struct game *game = owner;
+	struct harness *harness = owner;
 
 	check(fault ? fault->code : 0, fault);
-	game->answered = true;
+	harness->replied = true;
 }
 
-static void on_unheard(void *owner, const struct fault *fault)
+static void on_done_ignore(void *owner, const struct fault *fault)
 {
 }
 
 /* Wait for a setup request to complete. No errors are injected yet, so it must succeed. */
-static void wait_for_answer(struct game *game)
+static void wait_for_reply(struct harness *harness)
 {
-	while (!game->answered)
-		play_calmly(&game->play, 1);
-	game->answered = false;
+	while (!harness->replied)
+		simulation_run_healthy(&harness->play, 1);
+	harness->replied = false;
 }
 
 /* Log in to every portal that has no session. The result is reported to @reply. */
-static void log_in(struct game *game, const struct manager_reply *reply)
+static void log_in(struct harness *harness, const struct manager_reply *reply)
 {
 	static const char *const portals[PORTALS] = { "127.0.0.1:3260", "127.0.0.1:3261",
 						      "127.0.0.1:3262" };
 	const struct manager_login_options transient = { .transient = true };
 	const struct manager_login_options persistent = { .persistent = true };
-	const struct manager_reply unheard = { .done = on_unheard };
-	struct manager *manager = game->daemon.manager;
+	const struct manager_reply ignore_reply = { .done = on_done_ignore };
+	struct manager *manager = harness->daemon.manager;
 	struct fault fault = { 0 };
 
-	check(manager_target_add(manager, TARGET_NAME, portals, PORTALS, &transient, &unheard, &fault),
+	check(manager_target_add(manager, TARGET_NAME, portals, PORTALS, &transient, &ignore_reply, &fault),
 	      &fault);
 	check(manager_login(manager, TARGET_NAME, NULL, 0, &persistent, reply, &fault), &fault);
 }
 
 /* Run the administrator command that @what selects. */
-static void command(struct game *game, uint32_t what)
+static void run_admin_command(struct harness *harness, uint32_t what)
 {
 	static const char *const policies[] = { "failover", "round-robin", "least-queue-depth" };
-	const struct manager_reply unheard = { .done = on_unheard };
-	const struct manager_which which = { .has_session = true, .session_id = 1 + what % PORTALS };
-	struct manager *manager = game->daemon.manager;
+	const struct manager_reply ignore_reply = { .done = on_done_ignore };
+	const struct manager_session_selector which = { .has_session = true, .session_id = 1 + what % PORTALS };
+	struct manager *manager = harness->daemon.manager;
 	struct fault fault = { 0 };
 
 	switch (what & 15) {
@@ -166,29 +166,29 @@ static void command(struct game *game, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		manager_path_fail(manager, 1 + input_byte(&game->play.input) % PATHS, true, &fault);
+		manager_path_fail(manager, 1 + input_byte(&harness->play.input) % PATHS, true, &fault);
 		break;
 	case 4:
 	case 5:
 	case 6:
-		manager_path_reinstate(manager, 1 + input_byte(&game->play.input) % PATHS, &fault);
+		manager_path_reinstate(manager, 1 + input_byte(&harness->play.input) % PATHS, &fault);
 		break;
 	case 7:
 	case 8:
 	case 9:
-		game->logged_out = true;
-		manager_logout(manager, &which, what & 16, &unheard, &fault);
+		harness->logged_out = true;
+		manager_logout(manager, &which, what & 16, &ignore_reply, &fault);
 		break;
 	case 10:
 	case 11:
-		log_in(game, &unheard);
+		log_in(harness, &ignore_reply);
 		break;
 	case 12:
-		manager_rescan(manager, &which, &unheard, &fault);
+		manager_rescan(manager, &which, &ignore_reply, &fault);
 		break;
 	default:
 		manager_policy_set(manager, "mpath0", policies[what % ARRAY_SIZE(policies)], NULL, 0,
-				   &unheard, &fault);
+				   &ignore_reply, &fault);
 		break;
 	}
 }
@@ -196,20 +196,20 @@ static void command(struct game *game, uint32_t what)
 /* ---- the simulation ---- */
 
 /* All connections fail for longer than reinstate-timeout, while the target keeps their writes. */
-static void outage(struct game *game)
+static void outage(struct harness *harness)
 {
-	struct play *play = &game->play;
+	struct play *play = &harness->play;
 	const uint64_t end_ms = virtual_now_ms() + OUTAGE_MS;
 
 	while (!list_empty(&play->target.links))
-		target_cut(&play->target, 0, false);
+		target_disconnect(&play->target, 0, false);
 	while (virtual_now_ms() < end_ms)
-		play_calmly(play, 1);
+		simulation_run_healthy(play, 1);
 }
 
-static void trouble(struct game *game, uint32_t what)
+static void inject_event(struct harness *harness, uint32_t what)
 {
-	struct play *play = &game->play;
+	struct play *play = &harness->play;
 	struct fault fault = { 0 };
 
 	switch (what >> 4) {
@@ -217,17 +217,17 @@ static void trouble(struct game *game, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		target_cut(&play->target, what, what & 8);
+		target_disconnect(&play->target, what, what & 8);
 		break;
 	case 4:
 	case 5:
-		command(game, what);
+		run_admin_command(harness, what);
 		break;
 	case 6:
-		manager_session_drop(game->daemon.manager, 1 + what % PORTALS, &fault);
+		manager_session_drop(harness->daemon.manager, 1 + what % PORTALS, &fault);
 		break;
 	case 7:
-		play_leave(play, what);
+		simulation_disconnect(play, what);
 		break;
 	case 8:
 		play->target.shut = true;
@@ -236,92 +236,92 @@ static void trouble(struct game *game, uint32_t what)
 		target_open_window(&play->target);
 		break;
 	case 10:
-		virtual_pass_us(1100000);
+		virtual_advance_us(1100000);
 		break;
 	case 11:
-		play_slowly(play, 1 + (what & 15) * 4);
+		simulation_run_stalled(play, 1 + (what & 15) * 4);
 		break;
 	case 12:
 	case 13:
-		game->refuses = what & 7;
-		network_set(&play->target, game->refuses);
-		if (game->default_timeout && game->refuses == 7)
-			outage(game);
+		harness->refuses = what & 7;
+		network_set(&play->target, harness->refuses);
+		if (harness->default_timeout && harness->refuses == 7)
+			outage(harness);
 		break;
 	case 14:
-		game->refuses = 0;
+		harness->refuses = 0;
 		network_set(&play->target, 0);
 		break;
 	case 15:
-		restart_daemon(game, what & 1);
+		restart_daemon(harness, what & 1);
 		break;
 	}
 }
 
-static void act(struct game *game)
+static void run_step(struct harness *harness)
 {
-	const uint32_t what = play_act(&game->play);
+	const uint32_t what = simulation_step(&harness->play);
 
 	if (what == 0)
 		return;
 	if ((what & 15) == 13)
-		trouble(game, input_byte(&game->play.input));
-	else if ((what & 15) == 14 || !game->play.target.hostile)
-		play_calmly(&game->play, 4 + (what >> 4) * 4);
+		inject_event(harness, input_byte(&harness->play.input));
+	else if ((what & 15) == 14 || !harness->play.target.hostile)
+		simulation_run_healthy(&harness->play, 4 + (what >> 4) * 4);
 	else
-		target_babble(&game->play.target, what >> 4);
-	play_turn(&game->play, false);
+		target_send_junk(&harness->play.target, what >> 4);
+	simulation_run_once(&harness->play, false);
 }
 
-static void open_game(struct game *game)
+static void open_harness(struct harness *harness)
 {
-	struct play *play = &game->play;
+	struct play *play = &harness->play;
 	struct config *config = config_new();
 	const uint32_t rules = input_byte(&play->input);
 	char file[100];
 
 	assert(config);
-	game->config = config;
-	snprintf(config->daemon.run_dir, sizeof(config->daemon.run_dir), "%s", play_folder());
+	harness->config = config;
+	snprintf(config->daemon.run_dir, sizeof(config->daemon.run_dir), "%s", simulation_directory());
 	strcpy(config->initiator.name, "iqn.2026-01.org.example:player");
-	game->default_timeout = rules & 4;
-	if (!game->default_timeout)
+	harness->default_timeout = rules & 4;
+	if (!harness->default_timeout)
 		config->session.reinstate_timeout_ms = 600000;
 	config->session.lun_reset = rules & 1;
 	config->map.no_path = rules & 2 ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE;
 	config->map.no_path_timeout_ms = 5000;
-	snprintf(file, sizeof(file), "%s/pathd.db", play_folder());
-	assert(sqlite3_open_v2(file, &game->database, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
+	snprintf(file, sizeof(file), "%s/pathd.db", simulation_directory());
+	assert(sqlite3_open_v2(file, &harness->database, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
 			       NULL) == SQLITE_OK);
 	network_set(&play->target, 0);
-	start_daemon(game);
-	log_in(game, &(struct manager_reply){ .done = on_done, .owner = game });
-	wait_for_answer(game);
+	start_daemon(harness);
+	log_in(harness, &(struct manager_reply){ .done = on_done, .owner = harness });
+	wait_for_reply(harness);
 	play->target.passes_ordered = rules & 128;
 	play->target.hostile = input_byte(&play->input) >= 0xc0;
-	play_believe(play, !play->target.hostile);
+	simulation_verify_reads(play, !play->target.hostile);
 }
 
-static void end_well(struct game *game)
+static void recover_and_verify(struct harness *harness)
 {
-	const struct manager_reply unheard = { .done = on_unheard };
+	const struct manager_reply ignore_reply = { .done = on_done_ignore };
 	struct fault fault = { 0 };
 
-	network_set(&game->play.target, 0);
+	network_set(&harness->play.target, 0);
 	for (uint32_t id = 1; id <= PATHS; id++)
-		manager_path_reinstate(game->daemon.manager, id, &fault);
-	play_calmly(&game->play, 100); /* a logout may still be in progress */
-	log_in(game, &unheard);
-	play_to_the_end(&game->play, NULL, NULL);
+		manager_path_reinstate(harness->daemon.manager, id, &fault);
+	simulation_run_healthy(&harness->play, 100); /* a logout may still be in progress */
+	log_in(harness, &ignore_reply);
+	simulation_finish(&harness->play, NULL, NULL);
 }
 
-static void close_game(struct game *game)
+static void close_harness(struct harness *harness)
 {
-	end_daemon(game);
+	stop_daemon(harness);
 	network_set(NULL, 0);
-	sqlite3_close(game->database);
-	config_free(game->config);
-	play_close(&game->play);
+	sqlite3_close(harness->database);
+	config_free(harness->config);
+	simulation_close(&harness->play);
 }
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
@@ -331,7 +331,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	struct fault fault = { 0 };
 
 	log_start(getenv("GAME_LOG") ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
-	check(secret_key_open(play_folder(), &secret_key, &fault), &fault);
+	check(secret_key_open(simulation_directory(), &secret_key, &fault), &fault);
 	sqlite3_initialize();
 	return sqlite3_vfs_register(sqlite3_vfs_find("memdb"), true);
 }
@@ -341,17 +341,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char *const maps[] = { "mpath0" };
-	static struct game game;
+	static struct harness harness;
 	uint64_t end_ms;
 
-	memset(&game, 0, sizeof(game));
-	play_open(&game.play, data, size, maps, ARRAY_SIZE(maps));
-	open_game(&game);
-	end_ms = virtual_now_ms() + GAME_MS;
-	for (int i = 0; i < PLAY_ACTS_MAX && game.play.input.left > 0 && virtual_now_ms() < end_ms; i++)
-		act(&game);
-	if (!game.play.target.hostile)
-		end_well(&game);
-	close_game(&game);
+	memset(&harness, 0, sizeof(harness));
+	simulation_open(&harness.play, data, size, maps, ARRAY_SIZE(maps));
+	open_harness(&harness);
+	end_ms = virtual_now_ms() + SIMULATION_MS;
+	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.play.input.left > 0 && virtual_now_ms() < end_ms; i++)
+		run_step(&harness);
+	if (!harness.play.target.hostile)
+		recover_and_verify(&harness);
+	close_harness(&harness);
 	return 0;
 }

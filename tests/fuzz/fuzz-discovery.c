@@ -27,7 +27,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void take_request(struct iscsi_discovery *discovery, uint8_t header[ISCSI_BHS_BYTES])
+static void consume_request(struct iscsi_discovery *discovery, uint8_t header[ISCSI_BHS_BYTES])
 {
 	const uint8_t *bytes;
 	size_t length;
@@ -39,7 +39,7 @@ static void take_request(struct iscsi_discovery *discovery, uint8_t header[ISCSI
 	iscsi_discovery_sent(discovery, length);
 }
 
-static int give(struct iscsi_discovery *discovery, const uint8_t *bytes, size_t size, size_t piece,
+static int feed_response(struct iscsi_discovery *discovery, const uint8_t *bytes, size_t size, size_t chunk_bytes,
 		struct fault *fault)
 {
 	size_t done = 0;
@@ -47,7 +47,7 @@ static int give(struct iscsi_discovery *discovery, const uint8_t *bytes, size_t 
 
 	while (done < size && result == ISCSI_DISCOVERY_WAIT &&
 	       iscsi_discovery_want(discovery) > 0) {
-		size_t length = MIN_OF(size - done, piece);
+		size_t length = MIN_OF(size - done, chunk_bytes);
 
 		length = MIN_OF(length, iscsi_discovery_want(discovery));
 		result = iscsi_discovery_receive(discovery, bytes + done, length, 1, fault);
@@ -90,12 +90,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct iscsi_discovery *discovery;
 	uint8_t request[ISCSI_BHS_BYTES];
 	struct fault fault = { 0 };
-	size_t piece;
+	size_t chunk_bytes;
 	int result;
 
 	if (size < 1)
 		return 0;
-	piece = data[0] ? data[0] : sizeof(pdu);
+	chunk_bytes = data[0] ? data[0] : sizeof(pdu);
 	data++;
 	size--;
 	discovery = iscsi_discovery_new();
@@ -106,7 +106,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		const size_t length = MIN_OF((size_t)get_be16(data + 2), size - PDU_HEADER);
 
 		if (result == ISCSI_DISCOVERY_SEND)
-			take_request(discovery, request);
+			consume_request(discovery, request);
 		memset(pdu, 0, ISCSI_BHS_BYTES);
 		pdu[0] = data[0];
 		pdu[1] = data[1];
@@ -117,7 +117,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			pdu[data[4] % ISCSI_BHS_BYTES] ^= data[4];
 		memcpy(pdu + ISCSI_BHS_BYTES, data + PDU_HEADER, length);
 		memset(pdu + ISCSI_BHS_BYTES + length, 0, 4);
-		result = give(discovery, pdu, ISCSI_BHS_BYTES + length + pad4((uint32_t)length), piece,
+		result = feed_response(discovery, pdu, ISCSI_BHS_BYTES + length + pad4((uint32_t)length), chunk_bytes,
 			      &fault);
 		data += PDU_HEADER + length;
 		size -= PDU_HEADER + length;

@@ -48,7 +48,7 @@ static void check_round_trip(const struct dm_table *table)
 	assert(strcmp(text, second) == 0);
 }
 
-static bool has_twins(const struct dm_table *table)
+static bool has_duplicate_devices(const struct dm_table *table)
 {
 	for (size_t i = 0; i < table->path_count; i++)
 		if (dm_table_find(table, table->paths[i].device) != &table->paths[i])
@@ -64,7 +64,7 @@ static void check_change(const struct dm_table *want, struct dm_table *have)
 	dm_change_find(want, have, &change);
 	assert(change.load != DM_LOAD_CREATE);
 	for (size_t i = 0; i < change.message_count; i++)
-		dm_change_note(have, &change.messages[i]);
+		dm_table_apply_message(have, &change.messages[i]);
 	assert(have->queue == want->queue);
 	for (size_t i = 0; i < want->path_count; i++) {
 		const struct dm_table_path *path = dm_table_find(have, want->paths[i].device);
@@ -82,7 +82,7 @@ static void check(struct dm_table *table, const char *status)
 	if (dm_status_apply(table, status, NULL) < 0)
 		assert(memcmp(table, before, bytes_of(table)) == 0);
 	assert(table->current < table->group_count || table->group_count == 0);
-	if (has_twins(table))
+	if (has_duplicate_devices(table))
 		return;
 	check_change(table, before);
 	before->current = dm_table_best_group(before);

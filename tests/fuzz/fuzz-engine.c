@@ -20,46 +20,46 @@
 #define MAP 7    /* map ID of LUN 0; LUN n has MAP + n */
 #define PATH 100 /* path ID of LUN 0 on session 0; each LUN has PATHS_APART IDs */
 #define PATHS_APART 10
-#define BARRIER_MS 1000 /* our limit: the ORDERED read times out and is resent */
+#define ORDERED_READ_MS 1000 /* our limit: the ORDERED read times out and is resent */
 
 /** A path: one LUN on one session. */
-struct game_path {
-	struct game_session *session;
+struct sim_path {
+	struct sim_session *session;
 	uint32_t unit;
 	uint32_t lost; /* nexus whose writes may still execute; 0: none */
 	uint32_t admission;
-	bool asking; /* the ORDERED read is outstanding */
-	struct plane_command barrier;
+	bool draining; /* the ORDERED read is outstanding */
+	struct plane_command ordered_read;
 	uint8_t data[TARGET_BLOCK_BYTES];
 };
 
-struct game_session {
-	struct game *game;
+struct sim_session {
+	struct harness *harness;
 	bool up;
 	uint32_t nexus;
 	uint64_t doubts;
-	struct game_path paths[TARGET_UNITS];
+	struct sim_path paths[TARGET_LUNS];
 };
 
-struct game {
+struct harness {
 	struct play play;
 	struct plane *plane;
-	struct game_session sessions[SESSIONS];
-	uint32_t rules; /* input bits that select the configuration */
-	bool pieces;    /* limit the transfer length, so that I/O is split */
+	struct sim_session sessions[SESSIONS];
+	uint32_t config_bits; /* input bits that select the configuration */
+	bool split_io;    /* limit the transfer length, so that I/O is split */
 	bool protected; /* hold I/O after a reservation conflict until the keys are checked */
-	uint32_t checks[TARGET_UNITS];
+	uint32_t checks[TARGET_LUNS];
 };
 
-static const char *const maps[TARGET_UNITS] = { "game", "other-game" };
+static const char *const maps[TARGET_LUNS] = { "game", "other-game" };
 
 
 /* ---- the manager ---- */
 
-static void publish(struct game *game, uint32_t unit)
+static void publish(struct harness *harness, uint32_t unit)
 {
 	struct plane_path paths[SESSIONS];
-	const bool failover = game->rules & 1;
+	const bool failover = harness->config_bits & 1;
 	struct plane_map_config config = {
 		.map_id = MAP + unit,
 		.name = maps[unit],
@@ -69,20 +69,20 @@ static void publish(struct game *game, uint32_t unit)
 			  .physical_block_size = TARGET_BLOCK_BYTES,
 			  .write_cache = true,
 			  .fua = true,
-			  .max_transfer_blocks = game->pieces ? 3 : 0,
+			  .max_transfer_blocks = harness->split_io ? 3 : 0,
 			  .write_same = true },
 		.policy = policy_find(failover ? "failover" : "round-robin"),
-		.no_path = game->rules & 2 ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE,
+		.no_path = harness->config_bits & 2 ? PLANE_NO_PATH_TIMEOUT : PLANE_NO_PATH_QUEUE,
 		.no_path_timeout_ms = 2000,
 		.rr_min_io = 1,
-		.protected = game->protected,
-		.checks = game->checks[unit],
+		.protected = harness->protected,
+		.checks = harness->checks[unit],
 		.paths = paths,
 	};
 	struct fault fault = { 0 };
 
 	for (uint32_t i = 0; i < SESSIONS; i++) {
-		const struct game_session *session = &game->sessions[i];
+		const struct sim_session *session = &harness->sessions[i];
 
 		if (session->up)
 			paths[config.path_count++] = (struct plane_path){
@@ -97,30 +97,30 @@ static void publish(struct game *game, uint32_t unit)
 				.weight = 1,
 			};
 	}
-	assert(plane_engine.map_publish(game->plane, &config, &fault) == 0);
+	assert(plane_engine.map_publish(harness->plane, &config, &fault) == 0);
 }
 
-static void publish_all(struct game *game)
+static void publish_all(struct harness *harness)
 {
-	for (uint32_t unit = 0; unit < TARGET_UNITS; unit++)
-		publish(game, unit);
+	for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
+		publish(harness, unit);
 }
 
-static void ask_barrier(struct game_path *path);
+static void send_ordered_read(struct sim_path *path);
 
-static void on_barrier(struct plane_command *command, const struct plane_result *result)
+static void on_ordered_read(struct plane_command *command, const struct plane_result *result)
 {
-	struct game_path *path = command->owner;
-	struct plane *plane = path->session->game->plane;
+	struct sim_path *path = command->owner;
+	struct plane *plane = path->session->harness->plane;
 	const uint32_t id = command->session_id;
 
-	path->asking = false;
-	if (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_GOOD) {
-		plane_engine.session_proven(plane, id, path->lost, &command->lun);
+	path->draining = false;
+	if (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD) {
+		plane_engine.session_drained(plane, id, path->lost, &command->lun);
 		path->lost = 0;
 	} else {
 		plane_engine.session_barrier(plane, id, command->lun, false);
-		ask_barrier(path);
+		send_ordered_read(path);
 	}
 }
 
@@ -128,37 +128,37 @@ static void on_barrier(struct plane_command *command, const struct plane_result 
  * Send an ORDERED read. The target starts it only after all older commands to the LUN have
  * finished.
  */
-static void ask_barrier(struct game_path *path)
+static void send_ordered_read(struct sim_path *path)
 {
-	struct game_session *session = path->session;
-	struct plane_command *command = &path->barrier;
-	struct game *game = session->game;
+	struct sim_session *session = path->session;
+	struct plane_command *command = &path->ordered_read;
+	struct harness *harness = session->harness;
 
-	if (path->lost == 0 || !session->up || path->asking)
+	if (path->lost == 0 || !session->up || path->draining)
 		return;
 	*command = (struct plane_command){
-		.session_id = (uint32_t)(session - game->sessions),
+		.session_id = (uint32_t)(session - harness->sessions),
 		.lun = (uint64_t)path->unit << 48,
 		.cdb_length = SCSI_CDB_SIZE,
 		.ordered = true,
 		.data = path->data,
 		.data_length = sizeof(path->data),
-		.timeout_ms = BARRIER_MS,
-		.done = on_barrier,
+		.timeout_ms = ORDERED_READ_MS,
+		.done = on_ordered_read,
 		.owner = path,
 	};
 	scsi_cdb_read_16(command->cdb, 0, 1, false);
-	path->asking = true;
-	plane_engine.session_barrier(game->plane, command->session_id, command->lun, true);
-	plane_engine.execute(game->plane, command);
+	path->draining = true;
+	plane_engine.session_barrier(harness->plane, command->session_id, command->lun, true);
+	plane_engine.execute(harness->plane, command);
 }
 
-static struct iscsi_negotiated negotiate(const struct game *game)
+static struct iscsi_negotiated negotiate(const struct harness *harness)
 {
 	return (struct iscsi_negotiated){
 		.parameters = {
-			.initial_r2t = game->rules & 4,
-			.immediate_data = game->rules & 8,
+			.initial_r2t = harness->config_bits & 4,
+			.immediate_data = harness->config_bits & 8,
 			.data_pdu_in_order = true,
 			.data_sequence_in_order = true,
 			.max_recv_data_segment_length = 65536,
@@ -175,81 +175,81 @@ static struct iscsi_negotiated negotiate(const struct game *game)
 	};
 }
 
-static void log_in(struct game *game, uint32_t id)
+static void log_in(struct harness *harness, uint32_t id)
 {
 	static const struct plane_session_names names;
-	struct game_session *session = &game->sessions[id];
+	struct sim_session *session = &harness->sessions[id];
 	const struct plane_session_config config = {
 		.session_id = id,
 		.nexus = session->nexus + 1,
 		.target = 1,
-		.slots = game->rules & 16 ? 2 : 16,
-		.coalesce = game->rules & 32,
+		.slots = harness->config_bits & 16 ? 2 : 16,
+		.coalesce = harness->config_bits & 32,
 		.coalesce_us = 200,
-		.lun_reset = game->rules & 64,
+		.lun_reset = harness->config_bits & 64,
 		.timers = { .path_timeout_ms = 1000,
 			    .nop_interval_ms = 5000,
 			    .command_timeout_ms = 3000,
 			    .abort_timeout_ms = 500 },
 		.names = &names,
 	};
-	const struct iscsi_negotiated negotiated = negotiate(game);
+	const struct iscsi_negotiated negotiated = negotiate(harness);
 	struct fault fault = { 0 };
 	int ends[2];
 
 	if (session->up)
 		return;
 	assert(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0);
-	target_attach(&game->play.target, id, ends[1]);
-	assert(plane_engine.session_attach(game->plane, &config, &negotiated, ends[0], &fault) == 0);
+	target_attach(&harness->play.target, id, ends[1]);
+	assert(plane_engine.session_attach(harness->plane, &config, &negotiated, ends[0], &fault) == 0);
 	session->nexus++;
 	session->up = true;
-	publish_all(game);
-	for (uint32_t unit = 0; unit < TARGET_UNITS; unit++)
-		ask_barrier(&session->paths[unit]);
+	publish_all(harness);
+	for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
+		send_ordered_read(&session->paths[unit]);
 }
 
 static void on_down(void *owner, uint32_t id, uint32_t nexus, enum plane_down reason,
 		    const struct fault *fault)
 {
-	struct game *game = owner;
-	struct game_session *session = &game->sessions[id];
-	uint64_t luns[TARGET_UNITS];
+	struct harness *harness = owner;
+	struct sim_session *session = &harness->sessions[id];
+	uint64_t luns[TARGET_LUNS];
 	size_t count;
 
 	assert(session->nexus == nexus);
 	session->up = false;
-	count = plane_engine.session_lost(game->plane, id, luns, TARGET_UNITS);
-	assert(count <= TARGET_UNITS);
+	count = plane_engine.session_unacked_luns(harness->plane, id, luns, TARGET_LUNS);
+	assert(count <= TARGET_LUNS);
 	while (count-- > 0)
 		session->paths[luns[count] >> 48].lost = nexus;
 }
 
-static void on_doubted(void *owner, uint32_t id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t id, uint64_t doubts)
 {
-	struct game *game = owner;
+	struct harness *harness = owner;
 
 	for (size_t i = 0; i < SESSIONS; i++)
-		game->sessions[i].doubts = doubts;
-	publish_all(game);
+		harness->sessions[i].doubts = doubts;
+	publish_all(harness);
 }
 
-static void on_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 		       const struct dsm_rule *rule)
 {
-	struct game *game = owner;
+	struct harness *harness = owner;
 	const uint32_t unit = map_id - MAP;
 
-	game->sessions[(path_id - PATH) % PATHS_APART].paths[unit].admission++;
-	game->checks[unit] += (rule->events & DSM_EVENT_RESV_CHECK) != 0;
-	publish(game, unit);
+	harness->sessions[(path_id - PATH) % PATHS_APART].paths[unit].admission++;
+	harness->checks[unit] += (rule->events & DSM_EVENT_RESV_CHECK) != 0;
+	publish(harness, unit);
 }
 
 static void on_async(void *owner, uint32_t id, uint32_t nexus, const struct plane_async *async)
 {
 }
 
-static void on_starved(void *owner, uint32_t map_id, bool starved)
+static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
 }
 
@@ -268,9 +268,9 @@ static void on_full(void *owner, uint32_t map_id, const char *why)
 static const struct plane_events events = {
 	.session_down = on_down,
 	.session_async = on_async,
-	.session_doubted = on_doubted,
-	.path_verdict = on_verdict,
-	.map_starved = on_starved,
+	.session_luns_suspect = on_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_no_path_changed,
 	.map_expired = on_expired,
 	.map_clients = on_clients,
 	.map_full = on_full,
@@ -278,7 +278,7 @@ static const struct plane_events events = {
 
 /* ---- the simulation ---- */
 
-static void trouble(struct game *game, uint32_t what)
+static void inject_event(struct harness *harness, uint32_t what)
 {
 	const uint32_t id = what % SESSIONS;
 
@@ -287,107 +287,107 @@ static void trouble(struct game *game, uint32_t what)
 	case 1:
 	case 2:
 	case 3:
-		target_cut(&game->play.target, what, what & 8);
+		target_disconnect(&harness->play.target, what, what & 8);
 		break;
 	case 4:
 	case 5:
-		plane_engine.session_drop(game->plane, id);
+		plane_engine.session_drop(harness->plane, id);
 		break;
 	case 6:
-		plane_engine.session_logout(game->plane, id, 50);
+		plane_engine.session_logout(harness->plane, id, 50);
 		break;
 	case 7:
-		play_leave(&game->play, what);
+		simulation_disconnect(&harness->play, what);
 		break;
 	case 8:
-		game->play.target.shut = true;
+		harness->play.target.shut = true;
 		break;
 	case 9:
-		target_open_window(&game->play.target);
+		target_open_window(&harness->play.target);
 		break;
 	case 10:
-		plane_engine.session_doubt(game->plane, id);
+		plane_engine.session_revalidate(harness->plane, id);
 		break;
 	case 11:
-		virtual_pass_us(1100000); /* longer than the path timeout of all sessions */
+		virtual_advance_us(1100000); /* longer than the path timeout of all sessions */
 		break;
 	case 12:
 	case 13:
-		play_slowly(&game->play, 1 + (what & 15) * 2);
+		simulation_run_stalled(&harness->play, 1 + (what & 15) * 2);
 		break;
 	default:
-		log_in(game, id);
+		log_in(harness, id);
 		break;
 	}
 }
 
-static void act(struct game *game)
+static void run_step(struct harness *harness)
 {
-	const uint32_t what = play_act(&game->play);
+	const uint32_t what = simulation_step(&harness->play);
 
 	if (what == 0)
 		return;
 	if ((what & 15) == 13)
-		trouble(game, input_byte(&game->play.input));
+		inject_event(harness, input_byte(&harness->play.input));
 	else if ((what & 15) == 14)
-		log_in(game, (what >> 4) % SESSIONS);
-	else if (game->play.target.hostile)
-		target_babble(&game->play.target, what >> 4);
+		log_in(harness, (what >> 4) % SESSIONS);
+	else if (harness->play.target.hostile)
+		target_send_junk(&harness->play.target, what >> 4);
 	else
-		play_calmly(&game->play, what >> 4);
-	play_turn(&game->play, false);
+		simulation_run_healthy(&harness->play, what >> 4);
+	simulation_run_once(&harness->play, false);
 }
 
-static void log_in_everywhere(void *owner)
+static void log_in_all(void *owner)
 {
 	for (uint32_t i = 0; i < SESSIONS; i++)
 		log_in(owner, i);
 }
 
-static void open_game(struct game *game)
+static void open_harness(struct harness *harness)
 {
-	struct play *play = &game->play;
+	struct play *play = &harness->play;
 	const struct plane_config config = {
 		.event = play->event,
-		.run_dir = play_folder(),
+		.run_dir = simulation_directory(),
 		.events = &events,
-		.owner = game,
+		.owner = harness,
 	};
 	struct fault fault = { 0 };
 	uint32_t more;
 
-	game->rules = input_byte(&play->input);
-	play->target.passes_ordered = game->rules & 128;
+	harness->config_bits = input_byte(&play->input);
+	play->target.passes_ordered = harness->config_bits & 128;
 	more = input_byte(&play->input);
-	game->pieces = more & 1;
-	game->protected = more & 2;
+	harness->split_io = more & 1;
+	harness->protected = more & 2;
 	play->target.hostile = more >= 0xc0;
-	play_believe(play, !play->target.hostile);
-	assert(plane_engine.open(&config, &game->plane, &fault) == 0);
+	simulation_verify_reads(play, !play->target.hostile);
+	assert(plane_engine.open(&config, &harness->plane, &fault) == 0);
 	for (uint32_t i = 0; i < SESSIONS; i++) {
-		struct game_session *session = &game->sessions[i];
+		struct sim_session *session = &harness->sessions[i];
 
-		session->game = game;
-		for (uint32_t unit = 0; unit < TARGET_UNITS; unit++)
-			session->paths[unit] = (struct game_path){ .session = session, .unit = unit };
+		session->harness = harness;
+		for (uint32_t unit = 0; unit < TARGET_LUNS; unit++)
+			session->paths[unit] = (struct sim_path){ .session = session, .unit = unit };
 	}
-	log_in_everywhere(game);
+	log_in_all(harness);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static struct game game;
+	static struct harness harness;
 
-	memset(&game, 0, sizeof(game));
-	play_open(&game.play, data, size, maps, TARGET_UNITS);
-	open_game(&game);
-	for (int i = 0; i < PLAY_ACTS_MAX && game.play.input.left > 0; i++)
-		act(&game);
-	if (!game.play.target.hostile)
-		play_to_the_end(&game.play, log_in_everywhere, &game);
-	plane_engine.close(game.plane);
-	play_close(&game.play);
+	memset(&harness, 0, sizeof(harness));
+	simulation_open(&harness.play, data, size, maps, TARGET_LUNS);
+	open_harness(&harness);
+	for (int i = 0; i < SIMULATION_STEPS_MAX && harness.play.input.left > 0; i++)
+		run_step(&harness);
+	if (!harness.play.target.hostile)
+		simulation_finish(&harness.play, log_in_all, &harness);
+	plane_engine.close(harness.plane);
+	simulation_close(&harness.play);
 	return 0;
 }

@@ -34,13 +34,13 @@ static void remove_root(void)
 
 static void make_root(void)
 {
-	static const char *const folders[] = { "", "/etc", "/etc/iscsi", "/etc/iscsi/nodes",
+	static const char *const directories[] = { "", "/etc", "/etc/iscsi", "/etc/iscsi/nodes",
 					       "/etc/iscsi/nodes/t" };
 	char path[128];
 
 	snprintf(root, sizeof(root), "/dev/shm/fuzz-import-%d", (int)getpid());
-	for (size_t i = 0; i < ARRAY_SIZE(folders); i++) {
-		snprintf(path, sizeof(path), "%s%s", root, folders[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(directories); i++) {
+		snprintf(path, sizeof(path), "%s%s", root, directories[i]);
 		mkdir(path, 0700);
 	}
 	atexit(remove_root);

@@ -53,29 +53,29 @@ static void check_list(struct iscsi_discovery *found)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const uint8_t how = size > 0 ? data[0] : 0;
-	const struct isns_visit_config config = {
+	const struct isns_query_config config = {
 		.name = "iqn.2026-01.org.example:host",
 		.port = how & 2 ? 0 : 4000,
 		.registered = how & 4,
 	};
-	const size_t piece = how >> 4 ? how >> 4 : SIZE_MAX;
-	struct isns_visit *visit = how & 1 ? NULL : isns_visit_new(&config);
-	struct isns_wire *wire = visit ? isns_visit_wire(visit) : isns_listener_new();
+	const size_t chunk_bytes = how >> 4 ? how >> 4 : SIZE_MAX;
+	struct isns_query *query = how & 1 ? NULL : isns_query_new(&config);
+	struct isns_wire *wire = query ? isns_query_wire(query) : isns_listener_new();
 	struct fault fault = { 0 };
 	int result = 0;
 
-	for (size_t at = 1, length; at < size && result >= 0 && result != ISNS_VISIT_FINISH; at += length) {
+	for (size_t at = 1, length; at < size && result >= 0 && result != ISNS_QUERY_FINISH; at += length) {
 		send_output(wire);
-		length = MIN_OF(size - at, piece);
+		length = MIN_OF(size - at, chunk_bytes);
 		length = MIN_OF(length, isns_wire_want(wire));
-		result = visit ? isns_visit_receive(visit, data + at, length, &fault) :
+		result = query ? isns_query_receive(query, data + at, length, &fault) :
 				 isns_listener_receive(wire, data + at, length, &fault);
 	}
 	assert(fault.code == (result < 0 ? result : 0));
-	if (result == ISNS_VISIT_FINISH)
-		check_list(isns_visit_take_targets(visit));
-	if (visit)
-		isns_visit_free(visit);
+	if (result == ISNS_QUERY_FINISH)
+		check_list(isns_query_take_targets(query));
+	if (query)
+		isns_query_free(query);
 	else
 		isns_listener_free(wire);
 	return 0;

@@ -54,7 +54,7 @@ static struct iscsi_login_config config_of(uint8_t choice)
 }
 
 /* Validate the pending Login Request, copy its header to @header and mark it as sent. */
-static void take_request(struct iscsi_login *login, uint8_t header[ISCSI_BHS_BYTES])
+static void consume_request(struct iscsi_login *login, uint8_t header[ISCSI_BHS_BYTES])
 {
 	const uint8_t *bytes;
 	size_t length;
@@ -72,14 +72,14 @@ static void take_request(struct iscsi_login *login, uint8_t header[ISCSI_BHS_BYT
 	MUST(iscsi_login_want(login) == ISCSI_BHS_BYTES);
 }
 
-static int give(struct iscsi_login *login, const uint8_t *bytes, size_t size, size_t piece,
+static int feed_response(struct iscsi_login *login, const uint8_t *bytes, size_t size, size_t chunk_bytes,
 		struct fault *fault)
 {
 	size_t done = 0;
 	int result = ISCSI_LOGIN_WAIT;
 
 	while (done < size && result == ISCSI_LOGIN_WAIT && iscsi_login_want(login) > 0) {
-		size_t length = MIN_OF(size - done, piece);
+		size_t length = MIN_OF(size - done, chunk_bytes);
 
 		length = MIN_OF(length, iscsi_login_want(login));
 		/* Use a copy of the exact size, so that AddressSanitizer detects over-reads. */
@@ -121,13 +121,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct iscsi_login *login;
 	struct fault fault = { 0 };
 	unsigned int requests = 0;
-	size_t piece;
+	size_t chunk_bytes;
 	int result;
 
 	if (size < 2)
 		return 0;
 	config = config_of(data[0]);
-	piece = data[1] ? data[1] : sizeof(pdu);
+	chunk_bytes = data[1] ? data[1] : sizeof(pdu);
 	data += 2;
 	size -= 2;
 	login = iscsi_login_new();
@@ -138,7 +138,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		const size_t length = MIN_OF((size_t)get_be16(data + 3), size - REPLY_HEADER);
 		uint8_t request[ISCSI_BHS_BYTES];
 
-		take_request(login, request);
+		consume_request(login, request);
 		MUST(++requests <= ISCSI_LOGIN_REQUESTS_MAX);
 		memset(pdu, 0, ISCSI_BHS_BYTES);
 		pdu[0] = ISCSI_OPCODE_LOGIN_RESPONSE;
@@ -151,7 +151,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			pdu[data[5] % ISCSI_BHS_BYTES] ^= data[5];
 		memcpy(pdu + ISCSI_BHS_BYTES, data + REPLY_HEADER, length);
 		memset(pdu + ISCSI_BHS_BYTES + length, 0, 4);
-		result = give(login, pdu, ISCSI_BHS_BYTES + length + pad4((uint32_t)length), piece,
+		result = feed_response(login, pdu, ISCSI_BHS_BYTES + length + pad4((uint32_t)length), chunk_bytes,
 			      &fault);
 		data += REPLY_HEADER + length;
 		size -= REPLY_HEADER + length;

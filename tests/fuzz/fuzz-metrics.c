@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	int status;
 
 	memcpy(head, data, size);
-	status = http_judge(head, size);
+	status = http_request_status(head, size);
 	assert(status == 200 || status == 400 || status == 404 || status == 405);
 	if (status == 200)
 		assert(size > 20 && (memcmp(head, "GET /metrics", 12) == 0 ||

@@ -18,7 +18,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void check_again(const struct words *words)
+static void check_round_trip(const struct words *words)
 {
 	char *line = words_join((int)words->count, (char *const *)words->word);
 	struct words again;
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			empty |= !*words.word[i];
 		}
 		if (!empty)
-			check_again(&words);
+			check_round_trip(&words);
 		check_format(words.word[words.count - 1]);
 	}
 	words_free(&words);

@@ -43,7 +43,7 @@ static void check_request(const uint8_t *in, bool structured)
 }
 
 /** feed_stream - parse the stream in chunks of @chunk_bytes and return a hash of all replies. */
-static uint64_t converse(const uint8_t *data, size_t size, size_t piece)
+static uint64_t feed_stream(const uint8_t *data, size_t size, size_t chunk_bytes)
 {
 	struct nbd_handshake handshake = { 0 };
 	uint64_t digest = 14695981039346656037u;
@@ -74,7 +74,7 @@ static uint64_t converse(const uint8_t *data, size_t size, size_t piece)
 		}
 		if (end == size)
 			return digest;
-		end = size - end > piece ? end + piece : size;
+		end = size - end > chunk_bytes ? end + chunk_bytes : size;
 	}
 	for (; begin + NBD_REQUEST_BYTES <= size; begin += NBD_REQUEST_BYTES)
 		check_request(data + begin, handshake.structured);
@@ -83,7 +83,7 @@ static uint64_t converse(const uint8_t *data, size_t size, size_t piece)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	assert(converse(data, size, 1 << 20) == converse(data, size, size > 4096 ? 509 : 1));
+	assert(feed_stream(data, size, 1 << 20) == feed_stream(data, size, size > 4096 ? 509 : 1));
 	if (size >= NBD_REQUEST_BYTES)
 		check_request(data, true);
 	return 0;

@@ -12,7 +12,7 @@
 
 #define MAX_DATA 8192
 
-static void check_tasks(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)
+static void check_task_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)
 {
 	struct iscsi_scsi_response response;
 	struct iscsi_data_in data_in;
@@ -39,7 +39,7 @@ static void check_tasks(const uint8_t *bhs, enum iscsi_opcode opcode, struct fau
 		assert(opcode == ISCSI_OPCODE_TASK_RESPONSE && (task.answer <= 7 || task.answer == 255));
 }
 
-static void check_others(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)
+static void check_other_pdus(const uint8_t *bhs, enum iscsi_opcode opcode, struct fault *fault)
 {
 	struct iscsi_nop_in nop;
 	struct iscsi_login_response login;
@@ -91,7 +91,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	assert(frame.ahs_bytes <= ISCSI_AHS_BYTES_MAX && frame.ahs_bytes % 4 == 0);
 	assert(frame.data_bytes <= MAX_DATA);
-	check_tasks(data, frame.opcode, &fault);
-	check_others(data, frame.opcode, &fault);
+	check_task_pdus(data, frame.opcode, &fault);
+	check_other_pdus(data, frame.opcode, &fault);
 	return 0;
 }

@@ -22,7 +22,7 @@ struct script {
 	size_t size;
 };
 
-static void next_answer(struct script *script, struct dsm_probe_event *event)
+static void next_response(struct script *script, struct dsm_probe_event *event)
 {
 	const uint8_t kind = script->size > 0 ? script->data[0] : 0xff;
 	size_t length = script->size > 1 ? script->data[1] : 0;
@@ -62,7 +62,7 @@ static int run(struct script *script, struct dsm_probe *probe)
 			assert(probe->command.data_in_length <= DSM_PROBE_DATA_MAX);
 			assert(dsm_probe_ahead(probe, ahead, ARRAY_SIZE(ahead)) < ARRAY_SIZE(ahead));
 			event.kind = DSM_PROBE_RESULT;
-			next_answer(script, &event);
+			next_response(script, &event);
 		}
 		action = dsm_probe_handle(probe, &event, &fault);
 	}
@@ -71,7 +71,7 @@ static int run(struct script *script, struct dsm_probe *probe)
 	return action;
 }
 
-static void check_path(const struct dsm_unit *first, const struct dsm_unit *second)
+static void check_path(const struct dsm_lun *first, const struct dsm_lun *second)
 {
 	struct dsm_path path;
 	struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_UP, .nexus = 1, .now_ms = 1 };

@@ -12,10 +12,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void decide_to_the_end(const struct dsm_rule *rule, enum dsm_command_class command)
+static void retry_until_final(const struct dsm_rule *rule, enum dsm_command_class command)
 {
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_choices choices = { .now_ms = 1, .other_paths = 3 };
+	struct dsm_retry_context choices = { .now_ms = 1, .other_paths = 3 };
 	unsigned int steps = 0;
 	struct dsm_step step;
 
@@ -47,6 +47,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	assert(outcome.sense.key <= 15);
 	assert(scsi_sense_format(&outcome.sense, text, sizeof(text)) > 0);
-	decide_to_the_end(dsm_classify(&outcome), outcome.command);
+	retry_until_final(dsm_classify(&outcome), outcome.command);
 	return 0;
 }

@@ -15,7 +15,7 @@
 #define BUFFER_BYTES 40000
 #define GUARD	     0xa5
 
-struct game {
+struct harness {
 	struct peer *peer;
 	const uint8_t *input;
 	size_t left;
@@ -28,111 +28,111 @@ struct game {
 	bool dead;
 };
 
-static uint32_t take_byte(struct game *game)
+static uint32_t next_byte(struct harness *harness)
 {
-	if (game->left == 0)
+	if (harness->left == 0)
 		return 0;
-	game->left--;
-	return *game->input++;
+	harness->left--;
+	return *harness->input++;
 }
 
-static uint32_t take_word(struct game *game)
+static uint32_t next_u16(struct harness *harness)
 {
-	const uint32_t high = take_byte(game);
+	const uint32_t high = next_byte(harness);
 
-	return high << 8 | take_byte(game);
+	return high << 8 | next_byte(harness);
 }
 
-static uint32_t some_itt(struct game *game)
+static uint32_t pick_itt(struct harness *harness)
 {
-	const uint32_t byte = take_byte(game);
+	const uint32_t byte = next_byte(harness);
 
-	if (game->tasks == 0 || byte >= 250)
+	if (harness->tasks == 0 || byte >= 250)
 		return byte << 24 | 0xfff0 | (byte & 3);
-	return game->itts[byte % game->tasks];
+	return harness->itts[byte % harness->tasks];
 }
 
-static void on_task_done(struct game *game, void *cookie, uint32_t transferred)
+static void on_task_done(struct harness *harness, void *cookie, uint32_t transferred)
 {
 	const uintptr_t index = (uintptr_t)cookie;
 
-	assert(index < game->tasks && game->open[index]);
-	assert(transferred <= game->lengths[index]);
-	game->open[index] = false;
+	assert(index < harness->tasks && harness->open[index]);
+	assert(transferred <= harness->lengths[index]);
+	harness->open[index] = false;
 }
 
-static void settle(struct game *game, int result)
+static void handle_events(struct harness *harness, int result)
 {
-	for (size_t i = 0; i < game->peer->event_count; i++) {
-		const struct iscsi_event *event = &game->peer->events[i];
+	for (size_t i = 0; i < harness->peer->event_count; i++) {
+		const struct iscsi_event *event = &harness->peer->events[i];
 
 		if (event->kind == ISCSI_EVENT_TASK_DONE)
-			on_task_done(game, event->task.cookie, event->task.transferred_bytes);
+			on_task_done(harness, event->task.cookie, event->task.transferred_bytes);
 		else if (event->kind == ISCSI_EVENT_TASK_TIMEOUT)
-			iscsi_session_abort(game->peer->session, event->timeout.task);
+			iscsi_session_abort(harness->peer->session, event->timeout.task);
 	}
-	game->peer->event_count = 0;
-	game->dead = result < 0;
+	harness->peer->event_count = 0;
+	harness->dead = result < 0;
 }
 
-static void submit(struct game *game)
+static void submit(struct harness *harness)
 {
 	static const uint8_t cdb[32];
-	const uint32_t what = take_byte(game), bytes = take_word(game) % BUFFER_BYTES;
-	const uint32_t index = game->tasks;
+	const uint32_t what = next_byte(harness), bytes = next_u16(harness) % BUFFER_BYTES;
+	const uint32_t index = harness->tasks;
 	const uint32_t cut = bytes / 3;
 	struct iscsi_command command = { .lun = what & 1, .cdb = cdb, .cdb_bytes = 16 };
 	static struct iovec iov[TASKS_MAX][2];
 
-	if (index == TASKS_MAX || iscsi_session_room(game->peer->session) == 0)
+	if (index == TASKS_MAX || iscsi_session_room(harness->peer->session) == 0)
 		return;
 	command.cdb_bytes += what & 16;
 	command.direction = bytes == 0 ? ISCSI_DIRECTION_NONE :
 			    what & 2   ? ISCSI_DIRECTION_READ :
 					 ISCSI_DIRECTION_WRITE;
 	command.expected_bytes = bytes;
-	game->buffers[index] = malloc(bytes + 8U);
-	assert(game->buffers[index]);
-	memset(game->buffers[index], GUARD, bytes + 8);
-	iov[index][0] = (struct iovec){ game->buffers[index], what & 4 ? cut : bytes };
-	iov[index][1] = (struct iovec){ game->buffers[index] + cut, bytes - cut };
+	harness->buffers[index] = malloc(bytes + 8U);
+	assert(harness->buffers[index]);
+	memset(harness->buffers[index], GUARD, bytes + 8);
+	iov[index][0] = (struct iovec){ harness->buffers[index], what & 4 ? cut : bytes };
+	iov[index][1] = (struct iovec){ harness->buffers[index] + cut, bytes - cut };
 	command.data = iov[index];
 	command.data_count = what & 4 ? 2 : 1;
-	command.deadline_ms = what & 8 ? game->now_ms + take_byte(game) : 0;
+	command.deadline_ms = what & 8 ? harness->now_ms + next_byte(harness) : 0;
 	command.timeout_class = what >> 6;
 	command.cookie = (void *)(uintptr_t)index;
-	game->lengths[index] = bytes;
-	game->open[index] = true;
-	game->tasks++;
-	assert(iscsi_session_submit(game->peer->session, &command, &game->itts[index]) == 0);
+	harness->lengths[index] = bytes;
+	harness->open[index] = true;
+	harness->tasks++;
+	assert(iscsi_session_submit(harness->peer->session, &command, &harness->itts[index]) == 0);
 }
 
 /*
  * Queue a PDU from the target with header fields from the input. Its sequence numbers are usually
  * correct.
  */
-static void say(struct game *game, enum iscsi_opcode opcode)
+static void queue_target_pdu(struct harness *harness, enum iscsi_opcode opcode)
 {
 	static uint8_t data[65536];
-	struct peer *peer = game->peer;
+	struct peer *peer = harness->peer;
 	uint8_t bhs[ISCSI_BHS_BYTES];
-	uint32_t bytes = take_word(game);
-	const uint32_t odd = take_byte(game), flags = take_byte(game);
+	uint32_t bytes = next_u16(harness);
+	const uint32_t odd = next_byte(harness), flags = next_byte(harness);
 
 	if (peer->stream_bytes + 70000 > PEER_BYTES_MAX)
 		return;
-	peer_begin(peer, bhs, opcode, (uint8_t)flags, some_itt(game));
-	bhs[2] = (uint8_t)(odd & 8 ? take_byte(game) : 0);
+	peer_begin(peer, bhs, opcode, (uint8_t)flags, pick_itt(harness));
+	bhs[2] = (uint8_t)(odd & 8 ? next_byte(harness) : 0);
 	bhs[3] = (uint8_t)(odd & 16 ? 2 : 0);
 	if (odd & 32)
-		put_be32(bhs + 20, take_byte(game));
-	put_be32(bhs + 36, opcode == ISCSI_OPCODE_ASYNC ? take_byte(game) << 24 : take_byte(game));
-	put_be32(bhs + 40, take_word(game));
-	put_be32(bhs + 44, take_word(game));
+		put_be32(bhs + 20, next_byte(harness));
+	put_be32(bhs + 36, opcode == ISCSI_OPCODE_ASYNC ? next_byte(harness) << 24 : next_byte(harness));
+	put_be32(bhs + 40, next_u16(harness));
+	put_be32(bhs + 44, next_u16(harness));
 	if (opcode == ISCSI_OPCODE_REJECT) {
 		memset(data, 0, ISCSI_BHS_BYTES);
 		data[0] = (uint8_t)(odd & 7);
-		put_be32(data + 16, some_itt(game));
+		put_be32(data + 16, pick_itt(harness));
 		bytes = 48;
 	}
 	if (opcode == ISCSI_OPCODE_R2T)
@@ -143,39 +143,39 @@ static void say(struct game *game, enum iscsi_opcode opcode)
 		peer->stat_sn++;
 	peer->exp_cmd_sn += odd & 1;
 	peer->max_cmd_sn += odd & 3;
-	peer_say(peer, bhs, data, bytes);
+	peer_queue_pdu(peer, bhs, data, bytes);
 	if (odd == 254)
 		peer->stream[peer->stream_bytes - 1] ^= 1;
 }
 
-static void act(struct game *game)
+static void run_step(struct harness *harness)
 {
 	static const enum iscsi_opcode opcodes[] = {
 		ISCSI_OPCODE_DATA_IN,	     ISCSI_OPCODE_SCSI_RESPONSE,  ISCSI_OPCODE_R2T,
 		ISCSI_OPCODE_NOP_IN,	     ISCSI_OPCODE_TASK_RESPONSE, ISCSI_OPCODE_ASYNC,
 		ISCSI_OPCODE_LOGOUT_RESPONSE, ISCSI_OPCODE_REJECT,
 	};
-	struct iscsi_session *session = game->peer->session;
-	const uint32_t what = take_byte(game);
+	struct iscsi_session *session = harness->peer->session;
+	const uint32_t what = next_byte(harness);
 
 	switch (what & 15) {
 	case 0:
 	case 1:
-		submit(game);
+		submit(harness);
 		break;
 	case 2:
-		if (game->peer->sent_bytes + 70000 < PEER_BYTES_MAX)
-			peer_take(game->peer, 8 + (what >> 4), take_word(game));
+		if (harness->peer->sent_bytes + 70000 < PEER_BYTES_MAX)
+			peer_take(harness->peer, 8 + (what >> 4), next_u16(harness));
 		break;
 	case 3:
-		settle(game, peer_deliver_as(game->peer, 1 + take_word(game), what & 16));
+		handle_events(harness, peer_deliver_as(harness->peer, 1 + next_u16(harness), what & 16));
 		break;
 	case 4:
-		game->now_ms += take_byte(game);
-		settle(game, peer_tick(game->peer, game->now_ms));
+		harness->now_ms += next_byte(harness);
+		handle_events(harness, peer_tick(harness->peer, harness->now_ms));
 		break;
 	case 5:
-		iscsi_session_abort(session, some_itt(game));
+		iscsi_session_abort(session, pick_itt(harness));
 		break;
 	case 6:
 		iscsi_session_manage(session,
@@ -189,7 +189,7 @@ static void act(struct game *game)
 			iscsi_session_ping(session);
 		break;
 	default:
-		say(game, opcodes[what & 7]);
+		queue_target_pdu(harness, opcodes[what & 7]);
 		break;
 	}
 }
@@ -217,22 +217,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static struct game game;
+	static struct harness harness;
 	struct iscsi_lost lost;
 
-	game = (struct game){ .input = data, .left = size, .now_ms = 1 };
-	game.peer = open_session(take_byte(&game));
-	for (int i = 0; i < 2000 && game.left > 0 && !game.dead; i++)
-		act(&game);
-	while (iscsi_session_lost(game.peer->session, &lost))
-		on_task_done(&game, lost.cookie, 0);
-	assert(iscsi_session_outstanding(game.peer->session) == 0);
-	for (uint32_t i = 0; i < game.tasks; i++) {
-		assert(!game.open[i]);
+	harness = (struct harness){ .input = data, .left = size, .now_ms = 1 };
+	harness.peer = open_session(next_byte(&harness));
+	for (int i = 0; i < 2000 && harness.left > 0 && !harness.dead; i++)
+		run_step(&harness);
+	while (iscsi_session_lost(harness.peer->session, &lost))
+		on_task_done(&harness, lost.cookie, 0);
+	assert(iscsi_session_outstanding(harness.peer->session) == 0);
+	for (uint32_t i = 0; i < harness.tasks; i++) {
+		assert(!harness.open[i]);
 		for (uint32_t at = 0; at < 8; at++)
-			assert(game.buffers[i][game.lengths[i] + at] == GUARD);
-		free(game.buffers[i]);
+			assert(harness.buffers[i][harness.lengths[i] + at] == GUARD);
+		free(harness.buffers[i]);
 	}
-	peer_free(game.peer);
+	peer_free(harness.peer);
 	return 0;
 }

@@ -28,13 +28,13 @@ struct digest {
 static void check_call(const struct idl *idl, const struct varlink_call *call)
 {
 	const struct idl_method *method = idl_method_find(idl, varlink_call_name(call));
-	struct idl_complaint complaint;
+	struct idl_violation violation;
 
 	assert(call->method && call->interface_length < strlen(call->method));
 	if (!method || !varlink_call_interface_is(call, idl_name(idl)))
 		return;
-	if (idl_check(&method->in, call->parameters, &complaint) < 0)
-		assert(*complaint.reason); /* the parameter name may be empty */
+	if (idl_check(&method->in, call->parameters, &violation) < 0)
+		assert(*violation.reason); /* the parameter name may be empty */
 }
 
 static void check_message(const struct idl *idl, const char *message, size_t length,
@@ -76,13 +76,13 @@ static struct digest feed(const struct idl *idl, const uint8_t *data, size_t siz
 		const char *message;
 		size_t length;
 		size_t space;
-		char *place = varlink_input_space(&input, &space, &fault);
+		char *buffer = varlink_input_space(&input, &space, &fault);
 
-		if (!place)
+		if (!buffer)
 			break;
 		space = space < step ? space : step;
 		space = space < size ? space : size;
-		memcpy(place, data, space);
+		memcpy(buffer, data, space);
 		varlink_input_added(&input, space);
 		data += space;
 		size -= space;

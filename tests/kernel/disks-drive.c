@@ -40,7 +40,7 @@ struct run {
 	uint64_t start_ms;
 };
 
-struct one {
+struct request {
 	struct plane_command command;
 	struct drive *drive;
 	struct run *run; /* NULL: a single command, whose result is printed */
@@ -64,7 +64,7 @@ static uint64_t lun_of(uint64_t number)
 
 /* ---- events ---- */
 
-static const char *state_word(enum disk_state state)
+static const char *state_name(enum disk_state state)
 {
 	static const char *const words[] = { "running", "blocked", "offline" };
 
@@ -76,7 +76,7 @@ static void print_disk(const char *word, const struct disk *disk)
 	printf("%s %" PRIu32 ":%" PRIu32 ":%" PRIu32 ":%" PRIu64 " %s %u:%u %" PRIu64 " %s\n", word,
 	       disk->port.host, disk->port.channel, disk->port.target, disk->lun >> 48,
 	       disk->name[0] ? disk->name : "-", major(disk->device), minor(disk->device),
-	       disk->size_sectors, state_word(disk->state));
+	       disk->size_sectors, state_name(disk->state));
 }
 
 static void on_changed(void *owner, const struct disk *disk)
@@ -134,9 +134,9 @@ static const struct disks_events events = {
 
 /* ---- SCSI commands ---- */
 
-static void next_of_run(struct run *run);
+static void submit_next(struct run *run);
 
-static void end_run(struct run *run)
+static void finish_run(struct run *run)
 {
 	struct rusage usage;
 
@@ -152,56 +152,56 @@ static void end_run(struct run *run)
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
 	static const char *const outcomes[] = { "answered", "not-sent", "lost", "timeout", "digest" };
-	struct one *one = container_of(command, struct one, command);
-	struct run *run = one->run;
+	struct request *request = container_of(command, struct request, command);
+	struct run *run = request->run;
 
 	if (!run) {
-		printf("done %s %s %02x %" PRIu32 " sense", one->name, outcomes[result->outcome],
+		printf("done %s %s %02x %" PRIu32 " sense", request->name, outcomes[result->outcome],
 		       result->status, result->transferred);
 		if (result->sense_length >= 14)
 			printf(" %02x/%02x/%02x", result->sense[2] & 0xf, result->sense[12],
 			       result->sense[13]);
-		printf(" ms %" PRIu64 " data ", now_ms() - one->start_ms);
+		printf(" ms %" PRIu64 " data ", now_ms() - request->start_ms);
 		for (uint32_t i = 0; i < MIN_OF(result->transferred, 24U) && !command->data_out; i++)
-			printf("%02x", one->data[i]);
+			printf("%02x", request->data[i]);
 		printf("\n");
-		free(one);
+		free(request);
 		return;
 	}
-	free(one);
+	free(request);
 	run->ended++;
-	run->good += result->outcome == PLANE_OUTCOME_ANSWERED && result->status == 0;
+	run->good += result->outcome == PLANE_OUTCOME_RESPONSE && result->status == 0;
 	if (run->ended == run->wanted)
-		end_run(run);
+		finish_run(run);
 	else
-		next_of_run(run);
+		submit_next(run);
 }
 
-static struct one *new_one(struct drive *drive, uint64_t lun, uint32_t timeout_ms)
+static struct request *new_request(struct drive *drive, uint64_t lun, uint32_t timeout_ms)
 {
-	struct one *one = calloc(1, sizeof(*one));
+	struct request *request = calloc(1, sizeof(*request));
 
-	if (!one)
+	if (!request)
 		abort();
-	one->drive = drive;
-	one->start_ms = now_ms();
-	one->command.lun = lun_of(lun);
-	one->command.cdb_length = 6;
-	one->command.timeout_ms = timeout_ms;
-	one->command.done = on_done;
-	one->command.data = one->data;
-	return one;
+	request->drive = drive;
+	request->start_ms = now_ms();
+	request->command.lun = lun_of(lun);
+	request->command.cdb_length = 6;
+	request->command.timeout_ms = timeout_ms;
+	request->command.done = on_done;
+	request->command.data = request->data;
+	return request;
 }
 
-static void next_of_run(struct run *run)
+static void submit_next(struct run *run)
 {
-	struct one *one;
+	struct request *request;
 
 	if (run->begun == run->wanted)
 		return;
-	one = new_one(run->drive, run->begun++ % run->luns, 10000);
-	one->run = run;
-	disks_execute(run->drive->disks, &run->port, &one->command);
+	request = new_request(run->drive, run->begun++ % run->luns, 10000);
+	request->run = run;
+	disks_execute(run->drive->disks, &run->port, &request->command);
 }
 
 /* run PORT LUNS COUNT DEPTH: send COUNT TEST UNIT READY commands, DEPTH at a time. */
@@ -219,7 +219,7 @@ static void do_run(struct drive *drive, const struct disk_port *port, const char
 		abort();
 	depth = MIN_OF(depth, (unsigned int)run->wanted);
 	for (unsigned int i = 0; i < depth; i++)
-		next_of_run(run);
+		submit_next(run);
 }
 
 static size_t read_hex(const char *text, uint8_t *bytes)
@@ -240,20 +240,20 @@ static void do_execute(struct drive *drive, const struct disk_port *port, const 
 	unsigned int timeout_ms;
 	char name[32], cdb[80], data[80] = "";
 	uint64_t lun;
-	struct one *one;
+	struct request *request;
 	int length;
 
 	if (sscanf(rest, "%31s %" SCNu64 " %79s %d %u %79s", name, &lun, cdb, &length, &timeout_ms,
 		   data) < 5)
 		abort();
-	one = new_one(drive, lun, timeout_ms);
-	memcpy(one->name, name, sizeof(name));
-	one->command.cdb_length = (uint8_t)read_hex(cdb, one->command.cdb);
-	one->command.data_out = length < 0;
-	one->command.data_length = (uint32_t)MIN_OF(abs(length), (int)sizeof(one->data));
-	memset(one->data, 0xa5, sizeof(one->data));
-	read_hex(data, one->data);
-	disks_execute(drive->disks, port, &one->command);
+	request = new_request(drive, lun, timeout_ms);
+	memcpy(request->name, name, sizeof(name));
+	request->command.cdb_length = (uint8_t)read_hex(cdb, request->command.cdb);
+	request->command.data_out = length < 0;
+	request->command.data_length = (uint32_t)MIN_OF(abs(length), (int)sizeof(request->data));
+	memset(request->data, 0xa5, sizeof(request->data));
+	read_hex(data, request->data);
+	disks_execute(drive->disks, port, &request->command);
 }
 
 /* reset PORT NAME LUN TIMEOUT: send LOGICAL UNIT RESET. */
@@ -262,15 +262,15 @@ static void do_reset(struct drive *drive, const struct disk_port *port, const ch
 	unsigned int timeout_ms;
 	char name[32];
 	uint64_t lun;
-	struct one *one;
+	struct request *request;
 
 	if (sscanf(rest, "%31s %" SCNu64 " %u", name, &lun, &timeout_ms) != 3)
 		abort();
-	one = new_one(drive, lun, timeout_ms);
-	memcpy(one->name, name, sizeof(name));
-	one->command.cdb_length = 0;
-	one->command.reset = true;
-	disks_execute(drive->disks, port, &one->command);
+	request = new_request(drive, lun, timeout_ms);
+	memcpy(request->name, name, sizeof(name));
+	request->command.cdb_length = 0;
+	request->command.reset = true;
+	disks_execute(drive->disks, port, &request->command);
 }
 
 /* ---- other driver commands ---- */
@@ -311,30 +311,30 @@ static void do_rescan(struct drive *drive, const struct disk_port *port, const c
 
 static void do_forget(struct drive *drive, const struct disk_port *port, const char *rest)
 {
-	disks_forget(drive->disks, port, lun_of(strtoull(rest, NULL, 10)));
+	disks_delete(drive->disks, port, lun_of(strtoull(rest, NULL, 10)));
 }
 
 /*
- * forget-and-ask PORT NAME LUN: call disks_forget() and then send INQUIRY, in the same event loop
+ * forget-and-ask PORT NAME LUN: call disks_delete() and then send INQUIRY, in the same event loop
  * iteration.
  */
-static void do_forget_and_ask(struct drive *drive, const struct disk_port *port, const char *rest)
+static void do_forget_then_inquiry(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	char name[32], text[96];
 	uint64_t lun;
 
 	if (sscanf(rest, "%31s %" SCNu64, name, &lun) != 2)
 		abort();
-	disks_forget(drive->disks, port, lun_of(lun));
+	disks_delete(drive->disks, port, lun_of(lun));
 	snprintf(text, sizeof(text), "%s %" PRIu64 " 120000002400 36 5000", name, lun);
 	do_execute(drive, port, text);
 }
 
 /*
- * ask-and-forget PORT NAME LUN: send INQUIRY and then call disks_forget(), in the same event loop
+ * ask-and-forget PORT NAME LUN: send INQUIRY and then call disks_delete(), in the same event loop
  * iteration.
  */
-static void do_ask_and_forget(struct drive *drive, const struct disk_port *port, const char *rest)
+static void do_inquiry_then_forget(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	char name[32], text[96];
 	uint64_t lun;
@@ -343,12 +343,12 @@ static void do_ask_and_forget(struct drive *drive, const struct disk_port *port,
 		abort();
 	snprintf(text, sizeof(text), "%s %" PRIu64 " 120000002400 36 60000", name, lun);
 	do_execute(drive, port, text);
-	disks_forget(drive->disks, port, lun_of(lun));
+	disks_delete(drive->disks, port, lun_of(lun));
 }
 
 static void do_revive(struct drive *drive, const struct disk_port *port, const char *rest)
 {
-	disks_revive(drive->disks, port);
+	disks_set_online(drive->disks, port);
 }
 
 /* timeouts PORT COMMAND RECOVER: set the command and recovery timeouts, in seconds. */
@@ -373,12 +373,12 @@ static void do_claim(struct drive *drive, const struct disk_port *port, const ch
 }
 
 /* claim-unit PORT LUN yes|no */
-static void do_claim_unit(struct drive *drive, const struct disk_port *port, const char *rest)
+static void do_claim_lun(struct drive *drive, const struct disk_port *port, const char *rest)
 {
 	char *answer;
 	const uint64_t lun = strtoull(rest, &answer, 10);
 
-	disks_claim_unit(drive->disks, port, lun_of(lun), strcmp(answer, " yes") == 0);
+	disks_claim_lun(drive->disks, port, lun_of(lun), strcmp(answer, " yes") == 0);
 }
 
 static void do_targets(struct drive *drive, const struct disk_port *port, const char *rest)
@@ -411,10 +411,10 @@ static void do_line(struct drive *drive, const char *line)
 		{ "execute", do_execute }, { "run", do_run },
 		{ "find", do_find },       { "luns", do_luns },
 		{ "rescan", do_rescan },   { "forget", do_forget },
-		{ "forget-and-ask", do_forget_and_ask },
-		{ "ask-and-forget", do_ask_and_forget },
+		{ "forget-and-ask", do_forget_then_inquiry },
+		{ "ask-and-forget", do_inquiry_then_forget },
 		{ "revive", do_revive },   { "claim", do_claim },
-		{ "claim-unit", do_claim_unit },
+		{ "claim-unit", do_claim_lun },
 		{ "targets", do_targets }, { "counts", do_counts },
 		{ "quiet", do_quiet },     { "timeouts", do_timeouts },
 		{ "reset", do_reset },     { "depth", do_depth },

@@ -35,7 +35,7 @@ struct drive {
 	size_t length;
 };
 
-__attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static void print_line(const char *format, ...)
 {
 	struct timespec now;
 	va_list arguments;
@@ -52,70 +52,70 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
-	say("path_failed %" PRIu32 " %" PRIu32, map_id, path_id);
+	print_line("path_failed %" PRIu32 " %" PRIu32, map_id, path_id);
 }
 
-static void on_starved(void *owner, uint32_t map_id, bool starved)
+static void on_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
-	say("starved %" PRIu32 " %s", map_id, starved ? "yes" : "no");
+	print_line("starved %" PRIu32 " %s", map_id, starved ? "yes" : "no");
 }
 
 static void on_expired(void *owner, uint32_t map_id)
 {
-	say("expired %" PRIu32, map_id);
+	print_line("expired %" PRIu32, map_id);
 }
 
 static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
 {
-	say("users %" PRIu32 " %" PRIu32, map_id, open_count);
+	print_line("users %" PRIu32 " %" PRIu32, map_id, open_count);
 }
 
 static void on_loaded(void *owner, uint32_t map_id)
 {
-	say("loaded %" PRIu32, map_id);
+	print_line("loaded %" PRIu32, map_id);
 }
 
-static void on_trouble(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_map_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	say("trouble %" PRIu32 " %d %s", map_id, fault->code, fault->text);
+	print_line("trouble %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
 static void on_shared(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	say("shared %" PRIu32 " %d %s", map_id, fault->code, fault->text);
+	print_line("shared %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
-static void on_kept(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
-	say("kept %" PRIu32 " %d %s", map_id, fault->code, fault->text);
+	print_line("kept %" PRIu32 " %d %s", map_id, fault->code, fault->text);
 }
 
 static void on_removed(void *owner, uint32_t map_id)
 {
-	say("removed %" PRIu32, map_id);
+	print_line("removed %" PRIu32, map_id);
 }
 
 static void on_vanished(void *owner, uint32_t map_id)
 {
-	say("vanished %" PRIu32, map_id);
+	print_line("vanished %" PRIu32, map_id);
 }
 
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
-	.starved = on_starved,
+	.starved = on_no_path_changed,
 	.expired = on_expired,
 	.users = on_users,
 	.loaded = on_loaded,
-	.trouble = on_trouble,
+	.trouble = on_map_error,
 	.shared = on_shared,
-	.kept = on_kept,
+	.kept = on_remove_failed,
 	.removed = on_removed,
 	.vanished = on_vanished,
 };
 
 static void print_found(void *owner, const char *name, const char *identity)
 {
-	say("found %s %s", name, identity);
+	print_line("found %s %s", name, identity);
 }
 
 /* ---- commands ---- */
@@ -173,7 +173,7 @@ static void do_publish(struct drive *drive, char **words, size_t count)
 		config.path_count++;
 	}
 	if (dm_maps_publish(drive->maps, &config, &fault) < 0)
-		say("refused %d %s", fault.code, fault.text);
+		print_line("refused %d %s", fault.code, fault.text);
 }
 
 static void do_expect(struct drive *drive, char **words)
@@ -200,9 +200,9 @@ static void do_stats(struct drive *drive, char **words, size_t count)
 	struct plane_map_stats stats;
 
 	if (!dm_maps_stats(drive->maps, (uint32_t)strtoul(words[1], NULL, 10), &stats))
-		say("no such map");
+		print_line("no such map");
 	else
-		say("stats users %" PRIu32 " inflight %" PRIu32 " queued %" PRIu32 " ios %" PRIu64
+		print_line("stats users %" PRIu32 " inflight %" PRIu32 " queued %" PRIu32 " ios %" PRIu64
 		    " retries %" PRIu64,
 		    stats.clients, stats.inflight, stats.queued, stats.ios, stats.retries);
 }
@@ -213,9 +213,9 @@ static void do_path_stats(struct drive *drive, char **words, size_t count)
 
 	if (!dm_maps_path_stats(drive->maps, (uint32_t)strtoul(words[1], NULL, 10),
 				(uint32_t)strtoul(words[2], NULL, 10), &stats))
-		say("no such path");
+		print_line("no such path");
 	else
-		say("path reads %" PRIu64 " writes %" PRIu64 " errors %" PRIu64, stats.reads,
+		print_line("path reads %" PRIu64 " writes %" PRIu64 " errors %" PRIu64, stats.reads,
 		    stats.writes, stats.errors);
 }
 
@@ -224,10 +224,10 @@ static void do_device(struct drive *drive, char **words, size_t count)
 	char name[32];
 
 	dm_maps_device(drive->maps, (uint32_t)strtoul(words[1], NULL, 10), name);
-	say("device %s", name);
+	print_line("device %s", name);
 }
 
-static void do_words(struct drive *drive, char **words, size_t count)
+static void dispatch_command(struct drive *drive, char **words, size_t count)
 {
 	struct dm_maps *maps = drive->maps;
 	const char *word = words[0], *first = count > 1 ? words[1] : "";
@@ -240,9 +240,9 @@ static void do_words(struct drive *drive, char **words, size_t count)
 	else if (strcmp(word, "fail") == 0)
 		do_fail(drive, words, count);
 	else if (strcmp(word, "forget") == 0)
-		dm_maps_forget_device(maps, device_of(first));
+		dm_maps_device_removed(maps, device_of(first));
 	else if (strcmp(word, "uses") == 0)
-		say("uses %s", dm_maps_use_device(maps, device_of(first)) ? "yes" : "no");
+		print_line("uses %s", dm_maps_use_device(maps, device_of(first)) ? "yes" : "no");
 	else if (strcmp(word, "hold") == 0 || strcmp(word, "release") == 0)
 		dm_maps_hold(maps, word[0] == 'h');
 	else if (strcmp(word, "found") == 0)
@@ -250,7 +250,7 @@ static void do_words(struct drive *drive, char **words, size_t count)
 	else if (strcmp(word, "expect") == 0 && count > 2)
 		do_expect(drive, words);
 	else if (strcmp(word, "look") == 0)
-		dm_maps_look(maps, map_id, NULL, 0);
+		dm_maps_refresh_users(maps, map_id, NULL, 0);
 	else if (strcmp(word, "device") == 0)
 		do_device(drive, words, count);
 	else if (strcmp(word, "stats") == 0)
@@ -258,9 +258,9 @@ static void do_words(struct drive *drive, char **words, size_t count)
 	else if (strcmp(word, "path-stats") == 0 && count > 2)
 		do_path_stats(drive, words, count);
 	else if (strcmp(word, "sync") == 0)
-		say("sync %s", first);
+		print_line("sync %s", first);
 	else
-		say("what is %s", word);
+		print_line("what is %s", word);
 }
 
 static void do_line(struct drive *drive, char *line)
@@ -272,7 +272,7 @@ static void do_line(struct drive *drive, char *line)
 		if (*word)
 			words[count++] = word;
 	if (count > 0)
-		do_words(drive, words, count);
+		dispatch_command(drive, words, count);
 }
 
 static int on_input(sd_event_source *source, int fd, uint32_t revents, void *userdata)
@@ -306,15 +306,15 @@ int main(int argc, char **argv)
 	sd_event_default(&drive->event);
 	if (dm_maps_open(drive->event, argc > 1 ? argv[1] : "mpath-", &events, drive, &drive->maps,
 			 &fault) < 0) {
-		say("refused %s", fault.text);
+		print_line("refused %s", fault.text);
 		return 1;
 	}
-	say("open");
+	print_line("open");
 	sd_event_add_io(drive->event, NULL, STDIN_FILENO, EPOLLIN, on_input, drive);
 	sd_event_loop(drive->event);
 	dm_maps_close(drive->maps);
 	sd_event_unref(drive->event);
 	free(drive);
-	say("closed");
+	print_line("closed");
 	return 0;
 }

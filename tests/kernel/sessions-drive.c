@@ -69,7 +69,7 @@ static uint64_t now_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-__attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static void print_line(const char *format, ...)
 {
 	va_list arguments;
 
@@ -195,10 +195,10 @@ static void attach(struct drive *drive, uint32_t id, unsigned int path)
 		result = netlink_sessions_attach(drive->sessions, &config,
 						 iscsi_login_negotiated(login), take_fd(&fd),
 						 &fault);
-	say("attach %u %s", id, result < 0 ? fault.text : "ok");
+	print_line("attach %u %s", id, result < 0 ? fault.text : "ok");
 }
 
-static void end_attempt(struct attempt *attempt)
+static void close_attempt(struct attempt *attempt)
 {
 	netlink_sessions_login_close(attempt->drive->sessions, attempt->id);
 	iscsi_login_free(attempt->login);
@@ -224,7 +224,7 @@ static void send_requests(struct attempt *attempt)
 	if (length == 0)
 		return;
 	if (netlink_sessions_login_send(attempt->drive->sessions, attempt->id, bytes, length) < 0)
-		say("login %u cannot send", attempt->id);
+		print_line("login %u cannot send", attempt->id);
 	iscsi_login_sent(attempt->login, length);
 }
 
@@ -233,8 +233,8 @@ static void on_login_failed(void *owner, const struct fault *fault)
 	struct attempt *attempt = owner;
 
 	if (!attempt->keep)
-		say("login %u failed: %s", attempt->id, fault->text);
-	end_attempt(attempt);
+		print_line("login %u failed: %s", attempt->id, fault->text);
+	close_attempt(attempt);
 	retry_later(attempt);
 }
 
@@ -268,8 +268,8 @@ static void on_login_received(void *owner, const uint8_t *pdu, size_t length)
 						 take_fd(&attempt->fd), &fault);
 	}
 	if (action >= 0 || !attempt->keep)
-		say("login %u %s", attempt->id, action < 0 ? fault.text : "ok");
-	end_attempt(attempt);
+		print_line("login %u %s", attempt->id, action < 0 ? fault.text : "ok");
+	close_attempt(attempt);
 	if (action < 0)
 		retry_later(attempt);
 }
@@ -293,7 +293,7 @@ static void login_again(struct drive *drive, uint32_t id, unsigned int path)
 	}
 	if (netlink_sessions_login_open(drive->sessions, id, attempt->fd, &login_events, attempt,
 					&fault) < 0) {
-		say("login %u refused: %s", id, fault.text);
+		print_line("login %u refused: %s", id, fault.text);
 		closep(&attempt->fd);
 		attempt->fd = -1;
 		retry_later(attempt);
@@ -317,7 +317,7 @@ static int on_retry(sd_event_source *source, uint64_t usec, void *owner)
 
 static void on_attached(void *owner, uint32_t id, uint32_t nexus, uint32_t host)
 {
-	say("attached %u nexus %u host %u", id, nexus, host);
+	print_line("attached %u nexus %u host %u", id, nexus, host);
 }
 
 static const char *reason_name(enum plane_down reason)
@@ -346,23 +346,23 @@ static void on_down(void *owner, uint32_t id, uint32_t nexus, enum plane_down re
 {
 	struct drive *drive = owner;
 
-	say("down %u nexus %u %s: %s", id, nexus, reason_name(reason), fault->text);
+	print_line("down %u nexus %u %s: %s", id, nexus, reason_name(reason), fault->text);
 	retry_later(&drive->attempts[id]);
 }
 
 static void on_async(void *owner, uint32_t id, uint32_t nexus, const struct plane_async *async)
 {
-	say("async %u event %u", id, async->event);
+	print_line("async %u event %u", id, async->event);
 }
 
 static void on_gone(void *owner, uint32_t id)
 {
-	say("gone %u", id);
+	print_line("gone %u", id);
 }
 
 static void on_not_held(void *owner, uint32_t id, const struct fault *fault)
 {
-	say("not held %u: %s", id, fault->text);
+	print_line("not held %u: %s", id, fault->text);
 }
 
 static const struct netlink_sessions_events events = {
@@ -380,7 +380,7 @@ static void show_found(void *owner, const struct plane_found *found)
 	const struct plane_session_names *names = &found->names;
 	char isid[ISCSI_ISID_TEXT_SIZE];
 
-	say("found %u %s %s %s:%u %s slot %u recv %u digests %d%d", found->key,
+	print_line("found %u %s %s %s:%u %s slot %u recv %u digests %d%d", found->key,
 	    found->ours ? "ours" : "foreign", found->running ? "running" : "waiting",
 	    names->address.host, names->address.port, iscsi_isid_format(&names->isid, isid),
 	    names->slot, found->negotiated.parameters.max_recv_data_segment_length,
@@ -397,7 +397,7 @@ static void adopt(struct drive *drive, uint32_t id, uint32_t key)
 	uint32_t host = 0;
 
 	drive->attempts[id].path = id;
-	say("adopt %u %s host %u", id, result < 0 ? fault.text : "ok",
+	print_line("adopt %u %s host %u", id, result < 0 ? fault.text : "ok",
 	    netlink_sessions_host(drive->sessions, id, &host) ? host : 9999);
 }
 
@@ -408,9 +408,9 @@ static void show_stats(struct drive *drive, uint32_t id)
 
 	getrusage(RUSAGE_SELF, &usage);
 	if (!netlink_sessions_stats(drive->sessions, id, &stats))
-		say("stats %u none", id);
+		print_line("stats %u none", id);
 	else
-		say("stats %u nexus %u inflight %u in %" PRIu64 " out %" PRIu64
+		print_line("stats %u nexus %u inflight %u in %" PRIu64 " out %" PRIu64
 		    " pings %" PRIu64 " switches %ld",
 		    id, stats.nexus, stats.inflight, stats.bytes_in, stats.bytes_out, stats.pings,
 		    usage.ru_nvcsw);
@@ -419,51 +419,51 @@ static void show_stats(struct drive *drive, uint32_t id)
 static void run_line(struct drive *drive, const char *line)
 {
 	struct plane_session_timers timers = drive->timers;
-	char verb[16] = "", word[16] = "";
+	char command[16] = "", word[16] = "";
 	unsigned int a = 0, b = 0;
 
-	sscanf(line, "%15s %u %u %15s", verb, &a, &b, word);
-	if (strcmp(verb, "timers") == 0) {
+	sscanf(line, "%15s %u %u %15s", command, &a, &b, word);
+	if (strcmp(command, "timers") == 0) {
 		drive->timers.path_timeout_ms = a;
 		drive->timers.nop_interval_ms = b;
 		return;
 	}
 	if (a >= SESSIONS_MAX) {
-		say("refused: %s", line);
+		print_line("refused: %s", line);
 		return;
 	}
-	if (strcmp(verb, "digests") == 0) {
+	if (strcmp(command, "digests") == 0) {
 		drive->digests = true;
-	} else if (strcmp(verb, "attach") == 0) {
+	} else if (strcmp(command, "attach") == 0) {
 		attach(drive, a, b);
-	} else if (strcmp(verb, "login") == 0) {
+	} else if (strcmp(command, "login") == 0) {
 		login_again(drive, a, b);
-	} else if (strcmp(verb, "keep") == 0) {
+	} else if (strcmp(command, "keep") == 0) {
 		drive->attempts[a].keep = b != 0;
 		drive->attempts[a].path = b;
-	} else if (strcmp(verb, "found") == 0) {
+	} else if (strcmp(command, "found") == 0) {
 		netlink_sessions_found(drive->sessions, show_found, drive);
-		say("found all");
-	} else if (strcmp(verb, "adopt") == 0) {
+		print_line("found all");
+	} else if (strcmp(command, "adopt") == 0) {
 		adopt(drive, a, b);
-	} else if (strcmp(verb, "logout") == 0) {
+	} else if (strcmp(command, "logout") == 0) {
 		netlink_sessions_logout(drive->sessions, a, b, strcmp(word, "keep") == 0);
-	} else if (strcmp(verb, "drop") == 0) {
+	} else if (strcmp(command, "drop") == 0) {
 		netlink_sessions_drop(drive->sessions, a);
-	} else if (strcmp(verb, "destroy") == 0) {
+	} else if (strcmp(command, "destroy") == 0) {
 		netlink_sessions_destroy(drive->sessions, a);
-	} else if (strcmp(verb, "hold") == 0) {
+	} else if (strcmp(command, "hold") == 0) {
 		netlink_sessions_hold(drive->sessions, a, b);
-	} else if (strcmp(verb, "retime") == 0) {
+	} else if (strcmp(command, "retime") == 0) {
 		timers.path_timeout_ms = b;
 		timers.nop_interval_ms = (uint32_t)strtoul(word, NULL, 10);
 		netlink_sessions_retime(drive->sessions, a, &timers);
-	} else if (strcmp(verb, "stats") == 0) {
+	} else if (strcmp(command, "stats") == 0) {
 		show_stats(drive, a);
-	} else if (strcmp(verb, "quit") == 0) {
+	} else if (strcmp(command, "quit") == 0) {
 		sd_event_exit(drive->event, 0);
 	} else {
-		say("refused: %s", line);
+		print_line("refused: %s", line);
 	}
 }
 
@@ -506,7 +506,7 @@ static int run(struct drive *drive, struct fault *fault)
 					       fault);
 	if (result < 0)
 		return result;
-	say("ready");
+	print_line("ready");
 	result = sd_event_loop(drive->event);
 	netlink_sessions_close(drive->sessions);
 	return result;

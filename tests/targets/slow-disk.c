@@ -15,21 +15,21 @@
 #include <time.h>
 #include <unistd.h>
 
-#define HEAD_BYTES 32
-#define HEADS 1048576
+#define PREFIX_BYTES 32
+#define HASH_SLOTS 1048576
 
-static atomic_bool seen[HEADS];
+static atomic_bool seen[HASH_SLOTS];
 
-static size_t number_of(const char head[HEAD_BYTES], off64_t at)
+static size_t hash_write(const char prefix[PREFIX_BYTES], off64_t at)
 {
 	uint64_t hash = (uint64_t)at;
 
-	for (size_t i = 0; i < HEAD_BYTES; i++)
-		hash = (hash ^ (uint8_t)head[i]) * 0x100000001b3;
-	return (hash >> 20) % HEADS;
+	for (size_t i = 0; i < PREFIX_BYTES; i++)
+		hash = (hash ^ (uint8_t)prefix[i]) * 0x100000001b3;
+	return (hash >> 20) % HASH_SLOTS;
 }
 
-static void wait_for(unsigned int ms)
+static void sleep_ms(unsigned int ms)
 {
 	const struct timespec pause = { ms / 1000, ms % 1000 * 1000000L };
 
@@ -43,15 +43,15 @@ static void wait_for(unsigned int ms)
 ssize_t pwrite64(int fd, const void *data, size_t length, off64_t at)
 {
 	static ssize_t (*real)(int, const void *, size_t, off64_t);
-	char head[HEAD_BYTES + 1] = "";
+	char prefix[PREFIX_BYTES + 1] = "";
 	unsigned int ms;
 
 	if (!real)
 		*(void **)&real = dlsym(RTLD_NEXT, "pwrite64");
-	if (length >= HEAD_BYTES)
-		memcpy(head, data, HEAD_BYTES);
-	if (sscanf(head, "slow %5u;", &ms) == 1 && !atomic_exchange(&seen[number_of(head, at)], true))
-		wait_for(ms);
+	if (length >= PREFIX_BYTES)
+		memcpy(prefix, data, PREFIX_BYTES);
+	if (sscanf(prefix, "slow %5u;", &ms) == 1 && !atomic_exchange(&seen[hash_write(prefix, at)], true))
+		sleep_ms(ms);
 	return real(fd, data, length, at);
 }
 

@@ -84,19 +84,19 @@ static int change_one(struct agent *agent, const char *map, void *owner, struct 
 
 static int change(struct agent *agent, const char *action, uint16_t node, struct fault *fault)
 {
-	struct reservation_change order = { .action = action, .node = node };
+	struct reservation_change request = { .action = action, .node = node };
 
-	return for_maps(agent, change_one, &order, fault);
+	return for_maps(agent, change_one, &request, fault);
 }
 
 /* State of a pass over the reservations, as the daemon last read them from the LUNs. */
 struct survey {
-	int (*judge)(struct survey *survey, struct json_object *reservation, struct fault *fault);
-	size_t units; /* counted by ->inspect */
+	int (*inspect)(struct survey *survey, struct json_object *reservation, struct fault *fault);
+	size_t lun_count; /* counted by ->inspect */
 	uint16_t node;
 	uint64_t key;       /* this node's key, from its current IDs */
 	bool seen;          /* at least one LUN has the key of ->node */
-	struct fault doubt; /* why ->node might be able to write without a visible key */
+	struct fault uncertainty; /* why ->node might be able to write without a visible key */
 };
 
 static bool is_state(struct json_object *reservation, const char *state)
@@ -106,16 +106,16 @@ static bool is_state(struct json_object *reservation, const char *state)
 
 static int survey_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *answer = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	struct json_object *parameters = json_object_new_object();
 	struct survey *survey = owner;
 
-	give_text(parameters, "map", map);
-	if (pathd_ask(agent->options.socket, "ListReservations", parameters, left_ms(agent),
-		      &answer, fault) < 0)
+	json_add_text(parameters, "map", map);
+	if (pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent),
+		      &reply, fault) < 0)
 		return fault->code;
-	for (size_t i = 0; i < length_of(answer, "reservations"); i++) {
-		struct json_object *reservation = element_of(answer, "reservations", i);
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
 
 		/*
 		 * Skip LUNs that are irrelevant for fencing: those without reservations, those of
@@ -125,17 +125,17 @@ static int survey_one(struct agent *agent, const char *map, void *owner, struct 
 		if (is_state(reservation, "off") || is_state(reservation, "foreign") ||
 		    is_state(reservation, "twin") || flag_of(reservation, "missing"))
 			continue;
-		if (survey->judge(survey, reservation, fault) < 0)
+		if (survey->inspect(survey, reservation, fault) < 0)
 			return fault_prefix(fault, "map %s", text_of(reservation, "map"));
 	}
 	return 0;
 }
 
-static int look(struct agent *agent, struct survey *survey, struct fault *fault)
+static int survey_maps(struct agent *agent, struct survey *survey, struct fault *fault)
 {
 	if (for_maps(agent, survey_one, survey, fault) < 0)
 		return fault->code;
-	if (survey->units == 0)
+	if (survey->lun_count == 0)
 		return fault_set(fault, -ENOENT,
 				 "this node is in on no map that is protected by reservations");
 	return 0;
@@ -195,28 +195,28 @@ static int switch_on(struct agent *agent, struct fault *fault)
 struct fencing {
 	uint16_t node;
 	/* fencing the maps without a path, which go last so that they do not delay the others */
-	bool late;
-	char later[sizeof(((struct fence_options *)0)->luns)];
+	bool second_pass;
+	char deferred[sizeof(((struct fence_options *)0)->luns)];
 	struct fault failure; /* the first failure */
 };
 
 /* Returns NULL if the call fails. The fence request that follows will report the reason. */
-static struct json_object *ask_about(struct agent *agent, const char *map)
+static struct json_object *query_reservation(struct agent *agent, const char *map)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	struct fault fault = { 0 };
 
-	give_text(parameters, "map", map);
-	pathd_ask(agent->options.socket, "ListReservations", parameters, left_ms(agent), &answer,
+	json_add_text(parameters, "map", map);
+	pathd_call(agent->options.socket, "ListReservations", parameters, left_ms(agent), &reply,
 		  &fault);
-	return answer;
+	return reply;
 }
 
-static bool is_reached(struct agent *agent, const char *map)
+static bool is_reachable(struct agent *agent, const char *map)
 {
-	cleanup(json_putp) struct json_object *answer = ask_about(agent, map);
-	struct json_object *reservation = element_of(answer, "reservations", 0);
+	cleanup(json_putp) struct json_object *reply = query_reservation(agent, map);
+	struct json_object *reservation = element_of(reply, "reservations", 0);
 
 	for (size_t i = 0; i < length_of(reservation, "paths"); i++)
 		if (strcmp(text_of(element_of(reservation, "paths", i), "reason"), "down") != 0)
@@ -226,25 +226,25 @@ static bool is_reached(struct agent *agent, const char *map)
 
 static bool is_fenced(struct agent *agent, const char *map)
 {
-	cleanup(json_putp) struct json_object *answer = ask_about(agent, map);
+	cleanup(json_putp) struct json_object *reply = query_reservation(agent, map);
 
-	return is_state(element_of(answer, "reservations", 0), "fenced");
+	return is_state(element_of(reply, "reservations", 0), "fenced");
 }
 
 static int fence_one(struct agent *agent, const char *map, void *owner, struct fault *fault)
 {
 	struct fencing *fencing = owner;
-	const struct reservation_change order = {
+	const struct reservation_change request = {
 		.action = "fence",
 		.map = map,
 		.node = fencing->node,
 	};
 
-	if (!fencing->late && !is_reached(agent, map)) {
-		strcat(strcat(fencing->later, *fencing->later ? "," : ""), map);
+	if (!fencing->second_pass && !is_reachable(agent, map)) {
+		strcat(strcat(fencing->deferred, *fencing->deferred ? "," : ""), map);
 		return 0;
 	}
-	if (reservation_change(agent->options.socket, &order, left_ms(agent), fault) == 0)
+	if (reservation_change(agent->options.socket, &request, left_ms(agent), fault) == 0)
 		return 0;
 	/* another node fenced this one first; leave the other maps alone */
 	if (is_fenced(agent, map))
@@ -262,9 +262,9 @@ static int fence(struct agent *agent, uint16_t node, struct fault *fault)
 		return change(agent, "fence", node, fault);
 	if (for_maps(agent, fence_one, &fencing, fault) < 0)
 		return fault->code;
-	fencing.late = true;
-	strcpy(agent->options.luns, fencing.later);
-	if (*fencing.later && for_maps(agent, fence_one, &fencing, fault) < 0)
+	fencing.second_pass = true;
+	strcpy(agent->options.luns, fencing.deferred);
+	if (*fencing.deferred && for_maps(agent, fence_one, &fencing, fault) < 0)
 		return fault->code;
 	if (fencing.failure.code < 0)
 		*fault = fencing.failure;
@@ -308,21 +308,21 @@ static int find_key(struct survey *survey, struct json_object *reservation, stru
 	 */
 	if (is_state(reservation, "left") || (is_state(reservation, "lost") && !seen))
 		return 0;
-	survey->units++;
+	survey->lun_count++;
 	survey->seen |= seen;
 	if (is_state(reservation, "unknown") ||
 	    !has(reservation, "generation") || !*type)
-		fault_set(&survey->doubt, -ENODATA, "map %s: it cannot be read now", map);
+		fault_set(&survey->uncertainty, -ENODATA, "map %s: it cannot be read now", map);
 	/* Without a reservation, every initiator can write, whether it is registered or not. */
 	else if (strcmp(type, "none") == 0)
-		fault_set(&survey->doubt, -ENODATA,
+		fault_set(&survey->uncertainty, -ENODATA,
 			  "map %s: not reserved, so a node without a key can write", map);
 	return 0;
 }
 
-static int tell_status(struct agent *agent, enum fence_status *status, struct fault *fault)
+static int report_status(struct agent *agent, enum fence_status *status, struct fault *fault)
 {
-	struct survey survey = { .judge = find_key };
+	struct survey survey = { .inspect = find_key };
 	uint16_t own = 0;
 	int result;
 
@@ -334,10 +334,10 @@ static int tell_status(struct agent *agent, enum fence_status *status, struct fa
 	result = change(agent, "verify", 0, fault);
 	if (result < 0 && result != -EKEYREVOKED && result != -ENOKEY && result != -EKEYREJECTED)
 		return result;
-	if (look(agent, &survey, fault) < 0)
+	if (survey_maps(agent, &survey, fault) < 0)
 		return fault->code;
-	if (!survey.seen && survey.doubt.code < 0) {
-		*fault = survey.doubt;
+	if (!survey.seen && survey.uncertainty.code < 0) {
+		*fault = survey.uncertainty;
 		return fault->code;
 	}
 	*status = survey.seen ? FENCE_DONE : FENCE_OFF;
@@ -346,14 +346,14 @@ static int tell_status(struct agent *agent, enum fence_status *status, struct fa
 }
 
 /* Checks that this node could fence another node, either now or after the "on" action. */
-static int judge_health(struct survey *survey, struct json_object *reservation, struct fault *fault)
+static int check_health(struct survey *survey, struct json_object *reservation, struct fault *fault)
 {
-	static const char *const well[] = { "left", "joining", "joined", "leaving", "lost" };
+	static const char *const healthy_states[] = { "left", "joining", "joined", "leaving", "lost" };
 	const char *state = text_of(reservation, "state");
 	const char *reason = text_of(reservation, "reason");
 	uint64_t key;
 
-	survey->units++;
+	survey->lun_count++;
 	/*
 	 * Nodes fence each other by ID, so no node would preempt a key that was made from previous
 	 * IDs.
@@ -361,19 +361,19 @@ static int judge_health(struct survey *survey, struct json_object *reservation, 
 	if (reservation_key_parse(text_of(reservation, "key"), &key, fault) == 0 &&
 	    key != survey->key)
 		return fault_set(fault, -EIO, "its key is not of this node's ids: `pathctl pr rekey`");
-	for (size_t i = 0; i < ARRAY_SIZE(well); i++)
-		if (strcmp(state, well[i]) == 0)
+	for (size_t i = 0; i < ARRAY_SIZE(healthy_states); i++)
+		if (strcmp(state, healthy_states[i]) == 0)
 			return 0;
 	return fault_set(fault, -EIO, "%s%s%s", state, *reason ? ": " : "", reason);
 }
 
 static int monitor(struct agent *agent, struct fault *fault)
 {
-	struct survey survey = { .judge = judge_health };
+	struct survey survey = { .inspect = check_health };
 
 	if (own_key(agent->options.socket, left_ms(agent), &survey.key, fault) < 0)
 		return fault->code;
-	return look(agent, &survey, fault);
+	return survey_maps(agent, &survey, fault);
 }
 
 static int list(struct agent *agent, struct fault *fault)
@@ -416,7 +416,7 @@ static int run(struct agent *agent, enum fence_status *status, struct fault *fau
 	const char *action = agent->options.action;
 
 	if (strcmp(action, "status") == 0)
-		return tell_status(agent, status, fault);
+		return report_status(agent, status, fault);
 	if (strcmp(action, "on") == 0)
 		return switch_on(agent, fault);
 	/* The agent cannot restart a node. A node without keys is treated as powered off. */

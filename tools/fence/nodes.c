@@ -90,7 +90,7 @@ static int read_corosync(FILE *stream, struct nodes *out, struct fault *fault)
  * Rejects a name with two IDs and an ID with two names. Otherwise the agent could fence the wrong
  * node and report success for the intended one.
  */
-static int compare(const struct node *a, const struct node *b, const char *path, struct fault *fault)
+static int check_unique(const struct node *a, const struct node *b, const char *path, struct fault *fault)
 {
 	const bool same_name = strcmp(a->name, b->name) == 0;
 	uint16_t first = 0;
@@ -113,7 +113,7 @@ static int read_whole_file(FILE *file, const char *path, struct nodes *out, stru
 		return fault->code;
 	for (size_t i = 1; i < out->count; i++)
 		for (size_t j = 0; j < i; j++)
-			if (compare(&out->list[j], &out->list[i], path, fault) < 0)
+			if (check_unique(&out->list[j], &out->list[i], path, fault) < 0)
 				return fault->code;
 	return 0;
 }

@@ -18,7 +18,7 @@ struct parameter {
 	/* placeholder in the help; NULL for a deprecated name that has no option */
 	const char *value;
 	const char *type;  /* type in the metadata */
-	const char *standard;
+	const char *default_value;
 	const char *text;
 	size_t offset;
 	size_t size;
@@ -82,26 +82,26 @@ static int set(const struct parameter *parameter, const char *value, struct fenc
 	return 0;
 }
 
-static int parse_seconds(const char *name, const char *text, unsigned int least, unsigned int *out,
+static int parse_seconds(const char *name, const char *text, unsigned int min, unsigned int *out,
 			 struct fault *fault)
 {
 	char *end;
 	const unsigned long value = strtoul(text, &end, 10);
 
 	/* Pacemaker may append the unit "s". */
-	if (end == text || (*end && strcmp(end, "s") != 0) || value < least || value > 86400)
+	if (end == text || (*end && strcmp(end, "s") != 0) || value < min || value > 86400)
 		return fault_set(fault, -EINVAL, "%s=%s: must be %u to 86400 seconds", name, text,
-				 least);
+				 min);
 	*out = (unsigned int)value;
 	return 0;
 }
 
-static void begin(struct fence_options *out)
+static void set_defaults(struct fence_options *out)
 {
 	memset(out, 0, sizeof(*out));
 	for (size_t i = 0; i < ARRAY_SIZE(parameters); i++)
-		if (parameters[i].standard)
-			set(&parameters[i], parameters[i].standard, out, NULL);
+		if (parameters[i].default_value)
+			set(&parameters[i], parameters[i].default_value, out, NULL);
 	if (strlen(pathd_socket()) < sizeof(out->socket))
 		strcpy(out->socket, pathd_socket());
 }
@@ -116,12 +116,12 @@ static int finish(struct fence_options *out, struct fault *fault)
 
 static char *trim(char *text)
 {
-	static const char blanks[] = " \t\r\n";
+	static const char whitespace[] = " \t\r\n";
 	size_t length;
 
-	text += strspn(text, blanks);
+	text += strspn(text, whitespace);
 	length = strlen(text);
-	while (length > 0 && strchr(blanks, text[length - 1]))
+	while (length > 0 && strchr(whitespace, text[length - 1]))
 		text[--length] = '\0';
 	return text;
 }
@@ -132,7 +132,7 @@ int fence_options_read(FILE *in, struct fence_options *out, struct fault *fault)
 	char target[sizeof(out->plug)] = "";
 	size_t capacity = 0;
 
-	begin(out);
+	set_defaults(out);
 	while (getline(&line, &capacity, in) >= 0) {
 		const char *name = trim(line);
 		char *value = strchr(name, '=');
@@ -166,7 +166,7 @@ int fence_options_parse(int argc, char **argv, struct fence_options *out, struct
 	size_t count = 0;
 	int letter;
 
-	begin(out);
+	set_defaults(out);
 	for (size_t i = 0; i < ARRAY_SIZE(parameters); i++) {
 		if (!parameters[i].value)
 			continue;
@@ -213,8 +213,8 @@ void fence_help(FILE *out)
 		write_option(&parameters[i], option);
 		fprintf(out, "  -%c, --%s=%-*s %s", parameters[i].letter, option,
 			(int)(21 - strlen(option)), parameters[i].value, parameters[i].text);
-		if (parameters[i].standard)
-			fprintf(out, " (default: %s)", parameters[i].standard);
+		if (parameters[i].default_value)
+			fprintf(out, " (default: %s)", parameters[i].default_value);
 		fputc('\n', out);
 	}
 	fputs("  -h, --help                   This text\n"
@@ -236,8 +236,8 @@ static void describe(FILE *out, const struct parameter *parameter)
 	fprintf(out, "\t\t<getopt mixed=\"-%c, --%s=[%s]\"/>\n", shown->letter, option,
 		shown->value);
 	fprintf(out, "\t\t<content type=\"%s\"", parameter->type);
-	if (parameter->standard)
-		fprintf(out, " default=\"%s\"", parameter->standard);
+	if (parameter->default_value)
+		fprintf(out, " default=\"%s\"", parameter->default_value);
 	fprintf(out, "/>\n\t\t<shortdesc lang=\"en\">%s</shortdesc>\n\t</parameter>\n",
 		parameter->text);
 }

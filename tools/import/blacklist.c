@@ -19,7 +19,7 @@
 #include "multipath-conf.h"
 #include "plan.h"
 
-#define SIGNS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */
+#define REGEX_CHARS "!^$.[]*+?(){}|\\" /* regular expression metacharacters */
 #define EXCEPTIONS "blacklist_exceptions"
 #define OTHER_TRANSPORTS "write `exclude = TRANSPORT:*/*` to [claim], as `pathctl session list` names it"
 
@@ -44,7 +44,7 @@ static int compile(const struct conf_entry *entry, regex_t *out)
 }
 
 /* A NULL @entry matches everything. An invalid regular expression matches nothing. */
-static bool finds(const struct conf_entry *entry, const char *text)
+static bool regex_matches(const struct conf_entry *entry, const char *text)
 {
 	regex_t regex;
 	bool found;
@@ -63,18 +63,18 @@ static bool is_device(const struct conf_entry *entry)
 	return entry->block != 0;
 }
 
-static const struct conf_entry *beside(const struct conf *conf, const struct conf_entry *entry,
+static const struct conf_entry *get_sibling(const struct conf *conf, const struct conf_entry *entry,
 				       const char *key)
 {
 	return conf_get(conf, entry->section, entry->block, key);
 }
 
-static bool is_for(const struct conf *conf, const struct conf_entry *entry, const struct disk *disk)
+static bool matches_disk(const struct conf *conf, const struct conf_entry *entry, const struct disk *disk)
 {
 	if (is_device(entry))
-		return finds(beside(conf, entry, "vendor"), disk->vendor) &&
-		       finds(beside(conf, entry, "product"), disk->product);
-	return finds(entry, strcmp(entry->key, "wwid") == 0 ? disk->wwid : disk->name);
+		return regex_matches(get_sibling(conf, entry, "vendor"), disk->vendor) &&
+		       regex_matches(get_sibling(conf, entry, "product"), disk->product);
+	return regex_matches(entry, strcmp(entry->key, "wwid") == 0 ? disk->wwid : disk->name);
 }
 
 static bool is_exception_to(const struct conf_entry *entry, const struct conf_entry *listed)
@@ -89,24 +89,24 @@ static bool is_excepted(const struct conf *conf, const struct conf_entry *listed
 {
 	for (size_t i = 0; i < conf->count; i++)
 		if (is_exception_to(&conf->entries[i], listed) &&
-		    (!disk || is_for(conf, &conf->entries[i], disk)))
+		    (!disk || matches_disk(conf, &conf->entries[i], disk)))
 			return true;
 	return false;
 }
 
 /* ---- existing LUNs ---- */
 
-static void leave_out(struct plan *plan, const char *what, const char *wwid)
+static void exclude_wwid(struct plan *plan, const char *what, const char *wwid)
 {
 	cleanup(freep) char *section = import_map_section(wwid);
 	struct fault fault = { 0 };
 
 	if (!section)
-		plan_tell(plan, PLAN_LOST, what, "pathd cannot name such a unit");
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd cannot name such a unit");
 	else if (plan_set(plan, section, "use", "no", &fault) < 0)
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	else
-		plan_tell(plan, PLAN_TAKEN, what, "[%s] use = no", section);
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] use = no", section);
 }
 
 /*
@@ -132,7 +132,7 @@ static char *read_inquiry(const char *disk, const char *field)
 /* Returns the sysfs wwid of each of @disks, in order, with "" for a disk that has none. */
 static char **read_identities(const glob_t *disks)
 {
-	char **identities = plan_need(calloc(disks->gl_pathc + 1, sizeof(*identities)));
+	char **identities = plan_check_alloc(calloc(disks->gl_pathc + 1, sizeof(*identities)));
 
 	for (size_t i = 0; i < disks->gl_pathc; i++)
 		identities[i] = machine_line("%s/device/wwid", disks->gl_pathv[i]);
@@ -168,7 +168,7 @@ static bool has_map(const char *maps, const char *disk, const char *wwid)
 }
 
 /* Excludes the existing LUNs that match @entry. Returns whether there were any. */
-static bool leave_units_out(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+static bool exclude_matching_luns(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			    const char *root, const char *what)
 {
 	cleanup(freep) char *maps = machine_maps(root);
@@ -183,13 +183,13 @@ static bool leave_units_out(struct plan *plan, const struct conf *conf, const st
 		cleanup(freep) char *product = read_inquiry(path, "model");
 		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
 
-		if (has_map(maps, path, wwid) || !is_for(conf, entry, &disk) ||
+		if (has_map(maps, path, wwid) || !matches_disk(conf, entry, &disk) ||
 		    is_excepted(conf, entry, &disk) || !would_be_mapped(path, identities, i))
 			continue;
 		if (wwid)
-			leave_out(plan, what, wwid);
+			exclude_wwid(plan, what, wwid);
 		else
-			plan_tell(plan, PLAN_LOST, what,
+			plan_report(plan, PLAN_NOT_IMPORTED, what,
 				  "%s has no number for an identity: write `exclude = %s/%s` to [claim]",
 				  disk.name, vendor, product);
 		any = true;
@@ -201,41 +201,41 @@ static bool leave_units_out(struct plan *plan, const struct conf *conf, const st
 
 /* ---- entries ---- */
 
-static void take_wwid(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+static void import_wwid(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 		      const char *root, const char *what)
 {
-	leave_units_out(plan, conf, entry, root, what);
-	if (entry->value[strcspn(entry->value, SIGNS)])
-		plan_tell(plan, PLAN_LOST, what,
+	exclude_matching_luns(plan, conf, entry, root, what);
+	if (entry->value[strcspn(entry->value, REGEX_CHARS)])
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			  "pathd takes single identities: [map WWID] use = no for each that comes, or "
 			  "exclude in [claim]");
 	else if (is_excepted(conf, entry, &(struct disk){ .wwid = entry->value }))
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "an exception takes it back");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "an exception takes it back");
 	else
-		leave_out(plan, what, entry->value);
+		exclude_wwid(plan, what, entry->value);
 }
 
 /* Nothing overrides an exclude rule, so importing "all except these" as one would leave no maps. */
-static void take_device(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+static void import_device(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const char *root, const char *what)
 {
 	cleanup(freep) char *pattern =
-		import_device_pattern(beside(conf, entry, "vendor"), beside(conf, entry, "product"));
+		import_device_pattern(get_sibling(conf, entry, "vendor"), get_sibling(conf, entry, "product"));
 	struct fault fault = { 0 };
 
 	if (!pattern || is_excepted(conf, entry, NULL)) {
-		leave_units_out(plan, conf, entry, root, what);
-		plan_tell(plan, PLAN_LOST, what,
+		exclude_matching_luns(plan, conf, entry, root, what);
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			  "for units that come: write it to exclude of [claim], as VENDOR/PRODUCT, or "
 			  "its exceptions to include");
 	} else if (plan_add(plan, "claim", "exclude", pattern, &fault) < 0) {
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	} else {
-		plan_tell(plan, PLAN_TAKEN, what, "[claim] exclude = %s", pattern);
+		plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s", pattern);
 	}
 }
 
-static void take_protocol(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+static void import_protocol(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			  const char *what)
 {
 	static const struct {
@@ -254,43 +254,43 @@ static void take_protocol(struct plan *plan, const struct conf *conf, const stru
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		const struct disk disk = { .name = rows[i].protocol };
 
-		if (!is_for(conf, entry, &disk) || is_excepted(conf, entry, &disk))
+		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
 			continue;
 		any = true;
 		if (rows[i].exclude && plan_add(plan, "claim", "exclude", rows[i].exclude, NULL) == 0)
-			plan_tell(plan, PLAN_TAKEN, what, "[claim] exclude = %s", rows[i].exclude);
+			plan_report(plan, PLAN_IMPORTED, what, "[claim] exclude = %s", rows[i].exclude);
 		else
-			plan_tell(plan, PLAN_LOST, what, "%s", rows[i].why ?: OTHER_TRANSPORTS);
+			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", rows[i].why ?: OTHER_TRANSPORTS);
 	}
 	if (!any)
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "it leaves out nothing that pathd makes maps of");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "it leaves out nothing that pathd makes maps of");
 }
 
 /* Device names change between boots, so exclude the LUNs that currently have a matching name. */
-static void take_name(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+static void import_devnode(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 		      const char *root, const char *what)
 {
-	if (!leave_units_out(plan, conf, entry, root, what))
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "no disk that would get a map is left alone for its name");
+	if (!exclude_matching_luns(plan, conf, entry, root, what))
+		plan_report(plan, PLAN_NOT_NEEDED, what, "no disk that would get a map is left alone for its name");
 }
 
-static void take_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
+static void import_entry(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 		       const char *root, const char *what)
 {
 	if (is_device(entry)) {
 		if (strcmp(entry->key, "vendor") == 0 ||
-		    (strcmp(entry->key, "product") == 0 && !beside(conf, entry, "vendor")))
-			take_device(plan, conf, entry, root, what);
+		    (strcmp(entry->key, "product") == 0 && !get_sibling(conf, entry, "vendor")))
+			import_device(plan, conf, entry, root, what);
 	} else if (strcmp(entry->key, "wwid") == 0) {
-		take_wwid(plan, conf, entry, root, what);
+		import_wwid(plan, conf, entry, root, what);
 	} else if (strcmp(entry->key, "devnode") == 0) {
-		take_name(plan, conf, entry, root, what);
+		import_devnode(plan, conf, entry, root, what);
 	} else if (strcmp(entry->key, "protocol") == 0) {
-		take_protocol(plan, conf, entry, what);
+		import_protocol(plan, conf, entry, what);
 	} else if (strcmp(entry->key, "property") == 0) {
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "pathd does not ask udev");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "pathd does not ask udev");
 	} else {
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "multipath-tools do not know it either");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "multipath-tools do not know it either");
 	}
 }
 
@@ -298,7 +298,7 @@ static void take_entry(struct plan *plan, const struct conf *conf, const struct 
  * Reports an invalid regular expression, for which the intended disks are unknown. Returns true if
  * it did.
  */
-static bool tell_mistake(struct plan *plan, const struct conf_entry *entry, const char *what)
+static bool report_invalid_regex(struct plan *plan, const struct conf_entry *entry, const char *what)
 {
 	static const char *const keys[] = { "devnode", "wwid", "vendor", "product", "protocol" };
 	size_t key = 0;
@@ -316,7 +316,7 @@ static bool tell_mistake(struct plan *plan, const struct conf_entry *entry, cons
 		return false;
 	}
 	regerror(code, &regex, reason, sizeof(reason));
-	plan_tell(plan, PLAN_LOST, what,
+	plan_report(plan, PLAN_NOT_IMPORTED, what,
 		  "is no regular expression (%s), and counts for no disk: mend it, and import again",
 		  reason);
 	return true;
@@ -331,11 +331,11 @@ void import_blacklist(struct plan *plan, const struct conf *conf, const char *ro
 		const bool listed = strcmp(entry->section, "blacklist") == 0;
 
 		if ((!listed && strcmp(entry->section, EXCEPTIONS) != 0) ||
-		    tell_mistake(plan, entry, what))
+		    report_invalid_regex(plan, entry, what))
 			continue;
 		if (listed)
-			take_entry(plan, conf, entry, root, what);
+			import_entry(plan, conf, entry, root, what);
 		else if (strcmp(entry->key, "wwid") != 0)
-			plan_tell(plan, PLAN_NOT_NEEDED, what, "what is not left out becomes a map");
+			plan_report(plan, PLAN_NOT_NEEDED, what, "what is not left out becomes a map");
 	}
 }

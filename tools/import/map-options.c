@@ -16,10 +16,10 @@
 #include "plan.h"
 
 #define POLLING_S 5 /* multipath-tools' default */
-#define NO_PATH_MOST_MS 86400000
-#define VENDOR_MOST 31 /* maximum pattern length in bytes */
-#define PRODUCT_MOST 63
-#define WWID_MOST 190 /* the space for it in a line of pathd.conf */
+#define NO_PATH_MAX_MS 86400000
+#define VENDOR_MAX_BYTES 31 /* maximum pattern length in bytes */
+#define PRODUCT_MAX_BYTES 63
+#define WWID_MAX_BYTES 190 /* the space for it in a line of pathd.conf */
 
 /** A section or block of multipath.conf, and its destination section in pathd.conf. */
 struct scope {
@@ -42,13 +42,13 @@ static const struct conf_entry *get(const struct scope *scope, const char *key)
 	return conf_get(scope->conf, scope->from, scope->block, key);
 }
 
-static void tell(const struct scope *scope, enum plan_verdict verdict,
+static void report(const struct scope *scope, enum plan_outcome outcome,
 		 const struct conf_entry *entry, const char *how)
 {
 	cleanup(freep) char *what =
 		plan_format("%s %s (%s:%u)", entry->key, entry->value, entry->file, entry->line);
 
-	plan_tell(scope->plan, verdict, what, "%s", how);
+	plan_report(scope->plan, outcome, what, "%s", how);
 }
 
 static void set(const struct scope *scope, const struct conf_entry *entry, const char *option,
@@ -58,10 +58,10 @@ static void set(const struct scope *scope, const struct conf_entry *entry, const
 	cleanup(freep) char *how = plan_format("[%s] %s = %s", scope->section, option, value);
 
 	if (plan_set(scope->plan, scope->section, option, value, &fault) < 0) {
-		tell(scope, fault.code == -EEXIST ? PLAN_NOT_NEEDED : PLAN_LOST, entry, fault.text);
+		report(scope, fault.code == -EEXIST ? PLAN_NOT_NEEDED : PLAN_NOT_IMPORTED, entry, fault.text);
 		return;
 	}
-	tell(scope, PLAN_TAKEN, entry, how);
+	report(scope, PLAN_IMPORTED, entry, how);
 }
 
 /*
@@ -80,7 +80,7 @@ static const char *look_up(const char *const words[][2], size_t count, const cha
 
 /* ---- settings that depend on several options ---- */
 
-static void take_policy(const struct scope *scope)
+static void import_policy(const struct scope *scope)
 {
 	static const char *const selectors[][2] = {
 		{ "round-robin", "round-robin" },
@@ -96,17 +96,17 @@ static void take_policy(const struct scope *scope)
 	if (grouping && strcmp(grouping->value, "failover") == 0) {
 		set(scope, grouping, "policy", "failover");
 		if (selector)
-			tell(scope, PLAN_NOT_NEEDED, selector, "failover uses one path at a time");
+			report(scope, PLAN_NOT_NEEDED, selector, "failover uses one path at a time");
 		return;
 	}
 	if (policy)
 		set(scope, selector, "policy", policy);
 	else if (selector)
-		tell(scope, PLAN_LOST, selector, "pathd has no such policy");
+		report(scope, PLAN_NOT_IMPORTED, selector, "pathd has no such policy");
 	if (grouping && strcmp(grouping->value, "multibus") == 0 && !policy)
 		set(scope, grouping, "policy", "round-robin");
 	else if (grouping)
-		tell(scope, PLAN_NOT_NEEDED, grouping,
+		report(scope, PLAN_NOT_NEEDED, grouping,
 		     "each policy uses the paths of the best access state");
 }
 
@@ -115,10 +115,10 @@ static uint64_t polling_s(const struct scope *scope)
 	const struct conf_entry *entry = conf_get(scope->conf, "defaults", 0, "polling_interval");
 	const uint64_t seconds = entry ? strtoull(entry->value, NULL, 10) : 0;
 
-	return seconds > 0 && seconds < NO_PATH_MOST_MS / 1000 ? seconds : POLLING_S;
+	return seconds > 0 && seconds < NO_PATH_MAX_MS / 1000 ? seconds : POLLING_S;
 }
 
-static void take_no_path(const struct scope *scope)
+static void import_no_path(const struct scope *scope)
 {
 	const struct conf_entry *retry = get(scope, "no_path_retry");
 	const struct conf_entry *features = get(scope, "features");
@@ -130,13 +130,13 @@ static void take_no_path(const struct scope *scope)
 	if (features && !retry && strstr(features->value, "queue_if_no_path"))
 		set(scope, features, "no-path", "queue");
 	else if (features)
-		tell(scope, PLAN_NOT_NEEDED, features, "pathd makes the table as it needs it");
+		report(scope, PLAN_NOT_NEEDED, features, "pathd makes the table as it needs it");
 	if (!retry)
 		return;
 	if (strcmp(value, "queue") == 0 || strcmp(value, "fail") == 0) {
 		set(scope, retry, "no-path", value);
-	} else if (*end || !*value || count > NO_PATH_MOST_MS / 1000 / polling_s(scope)) {
-		tell(scope, PLAN_LOST, retry, "must be fail, queue or a number, a day at most");
+	} else if (*end || !*value || count > NO_PATH_MAX_MS / 1000 / polling_s(scope)) {
+		report(scope, PLAN_NOT_IMPORTED, retry, "must be fail, queue or a number, a day at most");
 	} else if (count == 0) {
 		set(scope, retry, "no-path", "fail");
 	} else {
@@ -146,7 +146,7 @@ static void take_no_path(const struct scope *scope)
 	}
 }
 
-static void take_failback(const struct scope *scope)
+static void import_failback(const struct scope *scope)
 {
 	const struct conf_entry *entry = get(scope, "failback");
 
@@ -157,12 +157,12 @@ static void take_failback(const struct scope *scope)
 		return;
 	}
 	set(scope, entry, "failback", "immediate");
-	tell(scope, PLAN_LOST, entry, "pathd knows immediate and manual only: immediate is taken");
+	report(scope, PLAN_NOT_IMPORTED, entry, "pathd knows immediate and manual only: immediate is taken");
 }
 
 /* ---- independent options ---- */
 
-static void take_checker(const struct scope *scope)
+static void import_checker(const struct scope *scope)
 {
 	static const char *const checkers[][2] = {
 		{ "tur", "tur" },
@@ -175,10 +175,10 @@ static void take_checker(const struct scope *scope)
 	if (checker)
 		set(scope, entry, "verify-with", checker);
 	else if (entry)
-		tell(scope, PLAN_NOT_NEEDED, entry, "pathd knows such arrays by what they answer");
+		report(scope, PLAN_NOT_NEEDED, entry, "pathd knows such arrays by what they answer");
 }
 
-static void take_polling(const struct scope *scope)
+static void import_polling(const struct scope *scope)
 {
 	const struct conf_entry *entry = get(scope, "polling_interval");
 	char interval[32];
@@ -187,19 +187,19 @@ static void take_polling(const struct scope *scope)
 		return;
 	snprintf(interval, sizeof(interval), "%" PRIu64, polling_s(scope) * 1000);
 	if (polling_s(scope) == POLLING_S || polling_s(scope) > 3600)
-		tell(scope, PLAN_NOT_NEEDED, entry, "pathd hears of a lost path at once");
+		report(scope, PLAN_NOT_NEEDED, entry, "pathd hears of a lost path at once");
 	else
 		set(scope, entry, "verify-interval", interval);
 }
 
 static const struct {
 	const char *key;
-	enum plan_verdict verdict;
+	enum plan_outcome outcome;
 	const char *why;
-} others[] = {
+} other_options[] = {
 	{ "prio", PLAN_NOT_NEEDED, "pathd asks the unit which of its ports are best" },
 	{ "prio_callout", PLAN_NOT_NEEDED, "pathd asks the unit which of its ports are best" },
-	{ "prio_args", PLAN_LOST, "`pathctl policy set MAP --preferred PATH` prefers a path" },
+	{ "prio_args", PLAN_NOT_IMPORTED, "`pathctl policy set MAP --preferred PATH` prefers a path" },
 	{ "hardware_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
 	{ "retain_attached_hw_handler", PLAN_NOT_NEEDED, "the kernel finds it itself" },
 	{ "find_multipaths", PLAN_NOT_NEEDED,
@@ -208,25 +208,25 @@ static const struct {
 	{ "fast_io_fail_tmo", PLAN_NOT_NEEDED, "path-timeout of [session] counts" },
 	{ "flush_on_last_del", PLAN_NOT_NEEDED, "a map whose last path was logged out ends" },
 	{ "queue_without_daemon", PLAN_NOT_NEEDED, "the kernel queues while pathd is away" },
-	{ "uid_attribute", PLAN_LOST,
+	{ "uid_attribute", PLAN_NOT_IMPORTED,
 	  "pathd has the identity from the unit: see `pathctl map show`" },
-	{ "getuid_callout", PLAN_LOST,
+	{ "getuid_callout", PLAN_NOT_IMPORTED,
 	  "pathd has the identity from the unit: see `pathctl map show`" },
-	{ "reservation_key", PLAN_LOST,
+	{ "reservation_key", PLAN_NOT_IMPORTED,
 	  "see [reservation] in pathd.conf(5): pathd makes keys of its own" },
-	{ "vendor", PLAN_TAKEN, NULL },
-	{ "product", PLAN_TAKEN, NULL },
-	{ "revision", PLAN_LOST, "pathd does not tell revisions apart" },
-	{ "product_blacklist", PLAN_LOST, "write it to exclude of [claim]" },
-	{ "user_friendly_names", PLAN_TAKEN, NULL },
-	{ "alias_prefix", PLAN_TAKEN, NULL },
-	{ "bindings_file", PLAN_TAKEN, NULL },
-	{ "wwid", PLAN_TAKEN, NULL },
-	{ "alias", PLAN_TAKEN, NULL },
+	{ "vendor", PLAN_IMPORTED, NULL },
+	{ "product", PLAN_IMPORTED, NULL },
+	{ "revision", PLAN_NOT_IMPORTED, "pathd does not tell revisions apart" },
+	{ "product_blacklist", PLAN_NOT_IMPORTED, "write it to exclude of [claim]" },
+	{ "user_friendly_names", PLAN_IMPORTED, NULL },
+	{ "alias_prefix", PLAN_IMPORTED, NULL },
+	{ "bindings_file", PLAN_IMPORTED, NULL },
+	{ "wwid", PLAN_IMPORTED, NULL },
+	{ "alias", PLAN_IMPORTED, NULL },
 };
 
 /* Options that the functions above have already reported. */
-static const char *const taken[] = {
+static const char *const handled_options[] = {
 	"path_grouping_policy", "path_selector",    "no_path_retry", "features", "failback",
 	"path_checker",         "polling_interval",
 };
@@ -252,27 +252,27 @@ static bool is_off(const char *value)
 	return strcmp(value, "no") == 0 || strcmp(value, "off") == 0 || strcmp(value, "0") == 0;
 }
 
-static void tell_of(const struct scope *scope, const struct conf_entry *entry)
+static void report_other_option(const struct scope *scope, const struct conf_entry *entry)
 {
 	const char *instead = look_up(switches, ARRAY_SIZE(switches), entry->key);
 
 	if (instead && !is_off(entry->value)) {
-		tell(scope, PLAN_LOST, entry, instead);
+		report(scope, PLAN_NOT_IMPORTED, entry, instead);
 		return;
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-		if (strcmp(others[i].key, entry->key) == 0) {
-			if (others[i].why)
-				tell(scope, others[i].verdict, entry, others[i].why);
+	for (size_t i = 0; i < ARRAY_SIZE(other_options); i++)
+		if (strcmp(other_options[i].key, entry->key) == 0) {
+			if (other_options[i].why)
+				report(scope, other_options[i].outcome, entry, other_options[i].why);
 			return;
 		}
-	for (size_t i = 0; i < ARRAY_SIZE(taken); i++)
-		if (strcmp(taken[i], entry->key) == 0) {
+	for (size_t i = 0; i < ARRAY_SIZE(handled_options); i++)
+		if (strcmp(handled_options[i], entry->key) == 0) {
 			if (scope->single && i >= 5)
-				tell(scope, PLAN_LOST, entry, "pathd has this for all maps only");
+				report(scope, PLAN_NOT_IMPORTED, entry, "pathd has this for all maps only");
 			return;
 		}
-	tell(scope, PLAN_NOT_NEEDED, entry, "pathd has no such option");
+	report(scope, PLAN_NOT_NEEDED, entry, "pathd has no such option");
 }
 
 void import_map_options(struct plan *plan, const struct conf *conf, const char *from,
@@ -280,18 +280,18 @@ void import_map_options(struct plan *plan, const struct conf *conf, const char *
 {
 	const struct scope scope = { plan, conf, from, block, section, single };
 
-	take_policy(&scope);
-	take_no_path(&scope);
-	take_failback(&scope);
+	import_policy(&scope);
+	import_no_path(&scope);
+	import_failback(&scope);
 	if (!single) {
-		take_checker(&scope);
-		take_polling(&scope);
+		import_checker(&scope);
+		import_polling(&scope);
 	}
 	for (size_t i = 0; i < conf->count; i++)
 		if (conf->entries[i].block == block &&
 		    strcmp(conf->entries[i].section, from) == 0 &&
 		    get(&scope, conf->entries[i].key) == &conf->entries[i])
-			tell_of(&scope, &conf->entries[i]);
+			report_other_option(&scope, &conf->entries[i]);
 }
 
 /*
@@ -332,7 +332,7 @@ char *import_device_pattern(const struct conf_entry *vendor, const struct conf_e
 	cleanup(freep) char *one = translate_pattern(vendor ? vendor->value : "");
 	cleanup(freep) char *other = translate_pattern(product ? product->value : "");
 
-	if (!one || !other || strlen(one) > VENDOR_MOST || strlen(other) > PRODUCT_MOST)
+	if (!one || !other || strlen(one) > VENDOR_MAX_BYTES || strlen(other) > PRODUCT_MAX_BYTES)
 		return NULL;
 	return plan_format("%s/%s", one, other);
 }
@@ -344,7 +344,7 @@ char *import_map_section(const char *wwid)
 		(*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
 	char *section;
 
-	if (!*wwid || wwid[strcspn(wwid, " \t\"];")] || strlen(wwid) > WWID_MOST)
+	if (!*wwid || wwid[strcspn(wwid, " \t\"];")] || strlen(wwid) > WWID_MAX_BYTES)
 		return NULL;
 	section = plan_format("map %s", wwid);
 	for (char *c = section; number && *c; c++)

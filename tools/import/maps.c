@@ -19,7 +19,7 @@
 #include "plain-disks.h"
 #include "plan.h"
 
-#define SECTION_MOST 47 /* bytes between the brackets of [device …] */
+#define SECTION_MAX_BYTES 47 /* bytes between the brackets of [device …] */
 
 static void name_map(struct plan *plan, const char *what, const char *wwid, const char *name)
 {
@@ -27,21 +27,21 @@ static void name_map(struct plan *plan, const char *what, const char *wwid, cons
 	struct fault fault = { 0 };
 
 	if (!section || !plane_name_is_valid(name))
-		plan_tell(plan, PLAN_LOST, what, "a map's name has letters, digits and . _ - only");
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "a map's name has letters, digits and . _ - only");
 	else if (plan_uses(plan, "name", name, section))
-		plan_tell(plan, PLAN_LOST, what, "another map has this name");
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "another map has this name");
 	else if (plan_set(plan, section, "name", name, &fault) == 0)
-		plan_tell(plan, PLAN_TAKEN, what, "[%s] name = %s", section, name);
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] name = %s", section, name);
 	else if (fault.code == -EEXIST)
-		plan_tell(plan, PLAN_NOT_NEEDED, what, "the map has an alias");
+		plan_report(plan, PLAN_NOT_NEEDED, what, "the map has an alias");
 	else
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 }
 
 /* ---- multipath.conf ---- */
 
 /* Imports one `multipath { wwid … }` block. */
-static void take_single_map(struct plan *plan, const struct conf *conf, unsigned int block)
+static void import_single_map(struct plan *plan, const struct conf *conf, unsigned int block)
 {
 	const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
 	const struct conf_entry *alias = conf_get(conf, "multipaths", block, "alias");
@@ -58,7 +58,7 @@ static void take_single_map(struct plan *plan, const struct conf *conf, unsigned
 }
 
 /* Imports one `device { vendor … product … }` block. */
-static void take_device(struct plan *plan, const struct conf *conf, unsigned int block)
+static void import_device(struct plan *plan, const struct conf *conf, unsigned int block)
 {
 	const struct conf_entry *vendor = conf_get(conf, "devices", block, "vendor");
 	const struct conf_entry *product = conf_get(conf, "devices", block, "product");
@@ -68,14 +68,14 @@ static void take_device(struct plan *plan, const struct conf *conf, unsigned int
 
 	if (!shown)
 		return;
-	if (pattern && strlen(section) <= SECTION_MOST) {
+	if (pattern && strlen(section) <= SECTION_MAX_BYTES) {
 		import_map_options(plan, conf, "devices", block, section, false);
 	} else {
 		cleanup(freep) char *what =
 			plan_format("device %s/%s (%s:%u)", vendor ? vendor->value : "",
 				    product ? product->value : "", shown->file, shown->line);
 
-		plan_tell(plan, PLAN_LOST, what,
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			  "write a section [device \"VENDOR/PRODUCT\"]: there are no regular "
 			  "expressions");
 	}
@@ -85,15 +85,15 @@ static void take_device(struct plan *plan, const struct conf *conf, unsigned int
  * Overrides take precedence over defaults and devices, so they are imported first. pathd prefers
  * [device] to [map], which import_map_options() accounts for.
  */
-static void take_conf(struct plan *plan, const struct conf *conf)
+static void import_conf(struct plan *plan, const struct conf *conf)
 {
 	static const char *const sections[] = { "overrides", "defaults" };
 
 	for (size_t i = 0; i < 2; i++)
 		import_map_options(plan, conf, sections[i], 0, "map", false);
 	for (unsigned int block = 1; block <= conf->blocks; block++) {
-		take_device(plan, conf, block);
-		take_single_map(plan, conf, block);
+		import_device(plan, conf, block);
+		import_single_map(plan, conf, block);
 	}
 }
 
@@ -134,7 +134,7 @@ static bool is_stale(const struct conf *conf, const char *running, const char *n
 }
 
 /* Each line of the bindings file is `ALIAS WWID`. */
-static void take_bindings(struct plan *plan, const struct conf *conf, const char *root)
+static void import_bindings(struct plan *plan, const struct conf *conf, const char *root)
 {
 	const char *from = value_of(conf, "bindings_file", "/etc/multipath/bindings");
 	cleanup(freep) char *path = plan_format("%s%s", root, from);
@@ -149,14 +149,14 @@ static void take_bindings(struct plan *plan, const struct conf *conf, const char
 		if (sscanf(line, "%255s %255s", name, wwid) != 2 || name[0] == '#')
 			continue;
 		if (is_stale(conf, running, name, wwid))
-			plan_tell(plan, PLAN_NOT_NEEDED, what, "the map has another name");
+			plan_report(plan, PLAN_NOT_NEEDED, what, "the map has another name");
 		else
 			name_map(plan, what, wwid, name);
 	}
 }
 
 /* The prefix applies only to new maps. Existing maps keep their names. */
-static void take_names(struct plan *plan, const struct conf *conf, const char *root)
+static void import_names(struct plan *plan, const struct conf *conf, const char *root)
 {
 	const bool friendly = is_yes(value_of(conf, "user_friendly_names", "no"));
 	const char *prefix = friendly ? value_of(conf, "alias_prefix", "mpath") : "";
@@ -166,14 +166,14 @@ static void take_names(struct plan *plan, const struct conf *conf, const char *r
 	if (conf->count == 0 && access(known, F_OK) < 0)
 		return;
 	plan_set(plan, "map", "name-prefix", prefix, NULL);
-	plan_tell(plan, PLAN_TAKEN, what, "[map] name-prefix = %s", prefix);
-	take_bindings(plan, conf, root);
+	plan_report(plan, PLAN_IMPORTED, what, "[map] name-prefix = %s", prefix);
+	import_bindings(plan, conf, root);
 }
 
 /* ---- maps of other transports ---- */
 
 /* Returns why pathd creates no map for @disk, a sysfs path, or NULL if it does create one. */
-static const char *obstacle(const char *disk)
+static const char *unsupported_reason(const char *disk)
 {
 	cleanup(freep) char *real = realpath(disk, NULL);
 	const char *device = real ? strstr(real, "/devices/") : NULL;
@@ -187,18 +187,18 @@ static const char *obstacle(const char *disk)
 }
 
 /* multipathd sets these timeouts from its built-in defaults even if they are not configured. */
-static void tell_of_fibre_channel(struct plan *plan, const char *disk)
+static void report_fc_timeouts(struct plan *plan, const char *disk)
 {
 	cleanup(freep) char *real = realpath(disk, NULL);
 
 	if (real && strstr(real, "/rport-"))
-		plan_tell(plan, PLAN_LOST, "fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
+		plan_report(plan, PLAN_NOT_IMPORTED, "fast_io_fail_tmo and dev_loss_tmo of Fibre Channel",
 			  "pathd does not set them, so the driver's count from the next boot on: a "
 			  "rule of udev for fc_remote_ports sets others");
 }
 
 /* @map is the map's sysfs path. */
-static void take_transport(struct plan *plan, const char *map)
+static void import_transport(struct plan *plan, const char *map)
 {
 	cleanup(freep) char *name = machine_line("%s/dm/name", map);
 	cleanup(freep) char *what = plan_format("map %s, which is not of iSCSI", name);
@@ -206,30 +206,30 @@ static void take_transport(struct plan *plan, const char *map)
 
 	for (size_t i = 0; i < disks.gl_pathc; i++) {
 		const char *disk = disks.gl_pathv[i];
-		const char *reason = obstacle(disk);
+		const char *reason = unsupported_reason(disk);
 
 		if (machine_is_iscsi(disk))
 			continue;
 		if (reason) {
 			plan->lacks_map = true;
-			plan_tell(plan, PLAN_LOST, what, "%s", reason);
+			plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", reason);
 			continue;
 		}
 		plan_set(plan, "claim", "transports", "auto", NULL);
-		plan_tell(plan, PLAN_TAKEN, what, "[claim] transports = auto");
-		tell_of_fibre_channel(plan, disk);
+		plan_report(plan, PLAN_IMPORTED, what, "[claim] transports = auto");
+		report_fc_timeouts(plan, disk);
 	}
 	globfree(&disks);
 }
 
 /* Non-iSCSI maps would be unmanaged once multipathd is stopped. */
-static void take_transports(struct plan *plan, const char *root)
+static void import_transports(struct plan *plan, const char *root)
 {
 	glob_t maps = machine_find("%s/sys/block/dm-*", root);
 
 	for (size_t i = 0; i < maps.gl_pathc; i++)
 		if (machine_is_map(maps.gl_pathv[i]))
-			take_transport(plan, maps.gl_pathv[i]);
+			import_transport(plan, maps.gl_pathv[i]);
 	globfree(&maps);
 }
 
@@ -239,10 +239,10 @@ void import_maps(struct plan *plan, const char *root)
 	struct fault fault = { 0 };
 
 	if (conf_read(root, &conf, &fault) < 0)
-		plan_tell(plan, PLAN_LOST, "multipath.conf", "%s", fault.text);
-	take_conf(plan, &conf);
+		plan_report(plan, PLAN_NOT_IMPORTED, "multipath.conf", "%s", fault.text);
+	import_conf(plan, &conf);
 	import_blacklist(plan, &conf, root);
-	take_names(plan, &conf, root);
-	take_transports(plan, root);
+	import_names(plan, &conf, root);
+	import_transports(plan, root);
 	import_plain_disks(plan, root);
 }

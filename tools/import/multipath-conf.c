@@ -16,7 +16,7 @@
 #define DEPTH_MAX 2
 
 /** Parser state for one file. */
-struct reading {
+struct parser {
 	struct conf *conf;
 	const char *file;
 	unsigned int line;
@@ -38,7 +38,7 @@ void conf_free(struct conf *conf)
 }
 
 /* Returns a copy of @text that is freed with @conf, or NULL if out of memory. */
-static const char *keep(struct conf *conf, const char *text)
+static const char *store_string(struct conf *conf, const char *text)
 {
 	char **texts = reallocarray(conf->texts, conf->text_count + 1, sizeof(*texts));
 
@@ -53,11 +53,11 @@ static const char *keep(struct conf *conf, const char *text)
  * Returns the next word, brace or "quoted text", in which "" stands for one quote. Returns NULL at
  * the end of the line or at a comment. The token is stored at *@buffer, which is advanced past it.
  */
-static const char *next_word(const char **rest, char **room)
+static const char *next_word(const char **rest, char **buffer)
 {
 	const char *from = *rest + strspn(*rest, " \t\r\n");
 	const bool quoted = *from == '"';
-	char *const word = *room;
+	char *const word = *buffer;
 	char *to = word;
 
 	if (*from == '\0' || *from == '#' || *from == '!')
@@ -73,13 +73,13 @@ static const char *next_word(const char **rest, char **room)
 		}
 	*rest = from + (quoted && *from);
 	*to = '\0';
-	*room = to + 1;
+	*buffer = to + 1;
 	return word;
 }
 
-static int add_entry(struct reading *reading, const char *key, const char *value)
+static int add_entry(struct parser *parser, const char *key, const char *value)
 {
-	struct conf *conf = reading->conf;
+	struct conf *conf = parser->conf;
 	struct conf_entry *entries = reallocarray(conf->entries, conf->count + 1, sizeof(*entries));
 	struct conf_entry *entry;
 
@@ -88,71 +88,71 @@ static int add_entry(struct reading *reading, const char *key, const char *value
 	conf->entries = entries;
 	entry = &entries[conf->count++];
 	*entry = (struct conf_entry){
-		.section = reading->names[0],
-		.block = reading->depth > 1 ? conf->blocks : 0,
-		.block_name = reading->depth > 1 ? reading->names[1] : "",
+		.section = parser->names[0],
+		.block = parser->depth > 1 ? conf->blocks : 0,
+		.block_name = parser->depth > 1 ? parser->names[1] : "",
 		.key = strdup(key),
 		.value = strdup(value),
-		.file = reading->file,
-		.line = reading->line,
+		.file = parser->file,
+		.line = parser->line,
 	};
 	return entry->key && entry->value ? 0 : -ENOMEM;
 }
 
 /* multipath-tools warns about a missing opening brace and continues as if it were present. */
-static bool opens(const struct reading *reading, const char *first, const char *second)
+static bool opens_section(const struct parser *parser, const char *first, const char *second)
 {
 	if (second)
 		return strcmp(second, "{") == 0;
-	return reading->depth == 0 || strcmp(first, "device") == 0 || strcmp(first, "multipath") == 0;
+	return parser->depth == 0 || strcmp(first, "device") == 0 || strcmp(first, "multipath") == 0;
 }
 
-static int take_line(struct reading *reading, const char *line)
+static int parse_line(struct parser *parser, const char *line)
 {
 	cleanup(freep) char *words = malloc(strlen(line) + 2);
-	char *room = words;
-	const char *first = words ? next_word(&line, &room) : NULL;
-	const char *second = first ? next_word(&line, &room) : NULL;
+	char *buffer = words;
+	const char *first = words ? next_word(&line, &buffer) : NULL;
+	const char *second = first ? next_word(&line, &buffer) : NULL;
 
 	if (!words)
 		return -ENOMEM;
 	if (!first || strcmp(first, "{") == 0)
 		return 0;
 	if (strcmp(first, "}") == 0) {
-		reading->depth -= reading->depth > 0;
+		parser->depth -= parser->depth > 0;
 		return 0;
 	}
-	if (opens(reading, first, second)) {
-		if (reading->depth < DEPTH_MAX) {
-			reading->names[reading->depth] = keep(reading->conf, first);
-			if (!reading->names[reading->depth])
+	if (opens_section(parser, first, second)) {
+		if (parser->depth < DEPTH_MAX) {
+			parser->names[parser->depth] = store_string(parser->conf, first);
+			if (!parser->names[parser->depth])
 				return -ENOMEM;
 		}
-		reading->depth++;
-		reading->conf->blocks += reading->depth == DEPTH_MAX;
+		parser->depth++;
+		parser->conf->blocks += parser->depth == DEPTH_MAX;
 		return 0;
 	}
-	if (reading->depth == 0 || reading->depth > DEPTH_MAX)
+	if (parser->depth == 0 || parser->depth > DEPTH_MAX)
 		return 0;
-	return add_entry(reading, first, second ? second : "");
+	return add_entry(parser, first, second ? second : "");
 }
 
 static int read_file(struct conf *conf, const char *root, const char *path, struct fault *fault)
 {
 	cleanup(fclosep) FILE *file = fopen(path, "re");
 	cleanup(freep) char *line = NULL;
-	struct reading reading = { .conf = conf };
+	struct parser parser = { .conf = conf };
 	size_t size = 0;
 	int code = 0;
 
 	if (!file)
 		return errno == ENOENT ? 0 : fault_set(fault, -errno, "%s: %m", path);
-	reading.file = keep(conf, path + strlen(root));
-	if (!reading.file)
+	parser.file = store_string(conf, path + strlen(root));
+	if (!parser.file)
 		code = -ENOMEM;
 	while (code == 0 && getline(&line, &size, file) > 0) {
-		reading.line++;
-		code = take_line(&reading, line);
+		parser.line++;
+		code = parse_line(&parser, line);
 	}
 	return code < 0 ? fault_set(fault, code, "%s: no memory", path) : 0;
 }
@@ -161,7 +161,7 @@ static int read_file(struct conf *conf, const char *root, const char *path, stru
  * Returns a string that identifies the block's map or device, which the caller frees. Returns NULL
  * if the block cannot be merged with others, or if out of memory.
  */
-static char *name_block(const struct conf *conf, unsigned int block)
+static char *block_identity(const struct conf *conf, unsigned int block)
 {
 	const struct conf_entry *wwid = conf_get(conf, "multipaths", block, "wwid");
 	const struct conf_entry *vendor = conf_get(conf, "devices", block, "vendor");
@@ -186,17 +186,17 @@ static void renumber(struct conf *conf, unsigned int block, unsigned int number)
 }
 
 /* Merges blocks for the same map or device, so that values from a drop-in file take precedence. */
-static int join_twins(struct conf *conf, struct fault *fault)
+static int merge_duplicate_blocks(struct conf *conf, struct fault *fault)
 {
 	cleanup(freep) char **names = calloc(conf->blocks + 1, sizeof(*names));
 
 	if (!names)
 		return fault_set(fault, -ENOMEM, "no memory");
 	for (unsigned int block = 1; block <= conf->blocks; block++) {
-		names[block] = name_block(conf, block);
-		for (unsigned int twin = 1; names[block] && twin < block; twin++)
-			if (names[twin] && strcmp(names[twin], names[block]) == 0)
-				renumber(conf, twin, block);
+		names[block] = block_identity(conf, block);
+		for (unsigned int earlier = 1; names[block] && earlier < block; earlier++)
+			if (names[earlier] && strcmp(names[earlier], names[block]) == 0)
+				renumber(conf, earlier, block);
 	}
 	for (unsigned int block = 1; block <= conf->blocks; block++)
 		free(names[block]);
@@ -205,8 +205,8 @@ static int join_twins(struct conf *conf, struct fault *fault)
 
 static int read_drop_ins(struct conf *conf, const char *root, struct fault *fault)
 {
-	const struct conf_entry *folder = conf_get(conf, "defaults", 0, "config_dir");
-	glob_t files = machine_find("%s%s/*.conf", root, folder ? folder->value : "/etc/multipath/conf.d");
+	const struct conf_entry *directory = conf_get(conf, "defaults", 0, "config_dir");
+	glob_t files = machine_find("%s%s/*.conf", root, directory ? directory->value : "/etc/multipath/conf.d");
 	int code = 0;
 
 	for (size_t i = 0; code == 0 && i < files.gl_pathc; i++)
@@ -224,7 +224,7 @@ int conf_read(const char *root, struct conf *out, struct fault *fault)
 	code = read_file(out, root, path, fault);
 	if (code == 0)
 		code = read_drop_ins(out, root, fault);
-	return code < 0 ? code : join_twins(out, fault);
+	return code < 0 ? code : merge_duplicate_blocks(out, fault);
 }
 
 const struct conf_entry *conf_get(const struct conf *conf, const char *section, unsigned int block,

@@ -11,7 +11,7 @@
 struct record;
 
 /** A node record and its relation to the running sessions. */
-struct node_way {
+struct node_binding {
 	const struct record *record;
 	bool in_use; /* it is the best match for a kernel session to its portal */
 	bool runs;   /* that session also uses the record's iface */
@@ -21,18 +21,18 @@ struct node_way {
  * node_binding_name - return the interface of @record in the syntax of `pathctl login --from`, or
  * "" if it has none.
  */
-const char *node_way_name(const struct record *record);
+const char *node_binding_name(const struct record *record);
 
 /**
  * node_binding_resolve - if @record specifies its NIC by MAC address, add the interface name to it.
  */
-void node_way_find(const char *root, struct record *record);
+void node_binding_resolve(const char *root, struct record *record);
 
 /**
  * node_binding_is_duplicate - return whether an entry of @bindings before @record has the same
  * target, portal and interface.
  */
-bool node_way_is_twin(const struct node_way *ways, size_t count, const struct record *record);
+bool node_binding_is_duplicate(const struct node_binding *bindings, size_t count, const struct record *record);
 
 /**
  * node_bindings_are_full_mesh - return whether @target has a login from each of several interfaces
@@ -44,4 +44,4 @@ bool node_way_is_twin(const struct node_way *ways, size_t count, const struct re
  * a session. A single interface is enough if a portal is link-local, because routing cannot select
  * the interface then.
  */
-bool node_ways_cross(const struct node_way *ways, size_t count, const char *target);
+bool node_bindings_are_full_mesh(const struct node_binding *bindings, size_t count, const char *target);

@@ -23,8 +23,8 @@
 #include "record.h"
 #include "running.h"
 
-#define SECRET_LEAST 12 /* length limits, unless [chap] allows exceptions */
-#define SECRET_MOST 16
+#define SECRET_MIN_BYTES 12 /* length limits, unless [chap] allows exceptions */
+#define SECRET_MAX_BYTES 16
 
 /* ---- this host ---- */
 
@@ -55,7 +55,7 @@ static char *read_initiator(const char *root, const char *key)
 	return plan_format("%s", "");
 }
 
-static void take_name(struct plan *plan, const char *root, const char *key, const char *option)
+static void import_initiator_value(struct plan *plan, const char *root, const char *key, const char *option)
 {
 	cleanup(freep) char *value = read_initiator(root, key);
 	cleanup(freep) char *what = plan_format("%s=%s", key, value);
@@ -64,9 +64,9 @@ static void take_name(struct plan *plan, const char *root, const char *key, cons
 	if (!value[0])
 		return;
 	if (plan_set(plan, "initiator", option, value, &fault) < 0)
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 	else
-		plan_tell(plan, PLAN_TAKEN, what, "[initiator] %s = %s", option, value);
+		plan_report(plan, PLAN_IMPORTED, what, "[initiator] %s = %s", option, value);
 }
 
 /* ---- credentials ---- */
@@ -83,7 +83,7 @@ static const struct auth_keys node_auth = {
 	"node.session.auth.password_in",
 };
 
-static const struct auth_keys source_auth = {
+static const struct auth_keys discovery_auth = {
 	"discovery.sendtargets.auth.username",
 	"discovery.sendtargets.auth.password",
 	"discovery.sendtargets.auth.username_in",
@@ -93,14 +93,14 @@ static const struct auth_keys source_auth = {
 /* Allows a secret whose length pathd would otherwise reject. The option applies to all secrets. */
 static void allow_length(struct plan *plan, const char *what, const char *secret)
 {
-	const char *option = strlen(secret) < SECRET_LEAST ? "allow-short-secret" :
-			     strlen(secret) > SECRET_MOST  ? "allow-long-secret" :
+	const char *option = strlen(secret) < SECRET_MIN_BYTES ? "allow-short-secret" :
+			     strlen(secret) > SECRET_MAX_BYTES  ? "allow-long-secret" :
 							     NULL;
 
 	if (!option)
 		return;
 	plan_set(plan, "chap", option, "yes", NULL);
-	plan_tell(plan, PLAN_TAKEN, what, "[chap] %s = yes, as the secret has not 12 to 16 bytes",
+	plan_report(plan, PLAN_IMPORTED, what, "[chap] %s = yes, as the secret has not 12 to 16 bytes",
 		  option);
 }
 
@@ -115,7 +115,7 @@ static int set_direction(struct plan *plan, const char *section, bool target, co
 			       secret, fault);
 }
 
-static void take_mutual(struct plan *plan, const struct record *record,
+static void import_mutual_chap(struct plan *plan, const struct record *record,
 			const struct auth_keys *keys, const char *section, const char *name)
 {
 	cleanup(freep) char *what = plan_format("%s: mutual CHAP", name);
@@ -123,22 +123,22 @@ static void take_mutual(struct plan *plan, const struct record *record,
 	struct fault fault = { 0 };
 
 	if (strcmp(secret, record_get(record, keys->password)) == 0) {
-		plan_tell(plan, PLAN_LOST, what,
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			  "both directions have the same secret, which proves nothing");
 		return;
 	}
 	if (set_direction(plan, section, true, name, record_get(record, keys->user_in), secret,
 			  &fault) < 0) {
 		plan->lacks_login |= keys == &node_auth;
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 		return;
 	}
-	plan_tell(plan, PLAN_TAKEN, what, "[%s] target-secret-file", section);
+	plan_report(plan, PLAN_IMPORTED, what, "[%s] target-secret-file", section);
 	allow_length(plan, what, secret);
 }
 
 /* open-iscsi authenticates whenever a user name is set, regardless of authmethod. */
-static void take_auth(struct plan *plan, const struct record *record, const struct auth_keys *keys,
+static void import_chap(struct plan *plan, const struct record *record, const struct auth_keys *keys,
 		      const char *section, const char *name)
 {
 	cleanup(freep) char *what = plan_format("%s: CHAP", name);
@@ -150,23 +150,23 @@ static void take_auth(struct plan *plan, const struct record *record, const stru
 		return;
 	if (set_direction(plan, section, false, name, user, secret, &fault) < 0) {
 		plan->lacks_login |= keys == &node_auth;
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 		return;
 	}
-	plan_tell(plan, PLAN_TAKEN, what, "[%s] user and secret-file", section);
+	plan_report(plan, PLAN_IMPORTED, what, "[%s] user and secret-file", section);
 	allow_length(plan, what, secret);
 	if (keys == &node_auth && !strcasestr(record_get(record, "node.session.auth.chap_algs"), "MD5"))
-		plan_tell(plan, PLAN_LOST, "chap_algs without MD5",
+		plan_report(plan, PLAN_NOT_IMPORTED, "chap_algs without MD5",
 			  "pathd offers it last: algorithms in [chap] says which, for all targets");
 	if (record_get(record, keys->password_in)[0]) {
-		take_mutual(plan, record, keys, section, name);
+		import_mutual_chap(plan, record, keys, section, name);
 	} else if (keys == &node_auth) {
 		/*
 		 * Credentials from iscsid.conf are copied to all records, so it is unknown which
 		 * targets require them.
 		 */
 		plan_set(plan, "chap", "allow-none", "yes", NULL);
-		plan_tell(plan, PLAN_TAKEN, "targets need not ask for CHAP", "[chap] allow-none = yes");
+		plan_report(plan, PLAN_IMPORTED, "targets need not ask for CHAP", "[chap] allow-none = yes");
 	}
 }
 
@@ -188,7 +188,7 @@ static int check_portal(const char *portal, struct fault *fault)
 	return iscsi_address_check(&address, fault);
 }
 
-static void take_source(struct plan *plan, const struct record *record)
+static void import_discovery_portal(struct plan *plan, const struct record *record)
 {
 	cleanup(freep) char *portal =
 		format_portal(record_get(record, "discovery.sendtargets.address"),
@@ -199,15 +199,15 @@ static void take_source(struct plan *plan, const struct record *record)
 	struct fault fault = { 0 };
 
 	if (check_portal(portal, &fault) < 0 || plan_set(plan, section, "", "", &fault) < 0) {
-		plan_tell(plan, PLAN_LOST, what, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 		return;
 	}
-	plan_tell(plan, PLAN_TAKEN, what, "[%s]", section);
+	plan_report(plan, PLAN_IMPORTED, what, "[%s]", section);
 	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
-		plan_tell(plan, PLAN_LOST, what,
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			  "use_discoveryd: pathd does not log in to targets that come; `pathctl login "
 			  "--persistent` does");
-	take_auth(plan, record, &source_auth, section, name);
+	import_chap(plan, record, &discovery_auth, section, name);
 }
 
 /* ---- targets ---- */
@@ -216,7 +216,7 @@ static void take_source(struct plan *plan, const struct record *record)
  * Returns why pathd cannot import this record, or NULL if it can. @host is the host's initiator
  * name.
  */
-static const char *obstacle(const struct record *record, const char *host)
+static const char *unsupported_reason(const struct record *record, const char *host)
 {
 	const char *own = record_get(record, "iface.initiatorname");
 
@@ -228,44 +228,44 @@ static const char *obstacle(const struct record *record, const char *host)
 }
 
 /* open-iscsi logs in at boot if either startup option is not manual. */
-static bool is_needed(const struct node_way *way)
+static bool is_needed(const struct node_binding *binding)
 {
-	return way->in_use || strcmp(record_get(way->record, "node.startup"), "manual") != 0 ||
-	       strcmp(record_get(way->record, "node.conn[0].startup"), "manual") != 0;
+	return binding->in_use || strcmp(record_get(binding->record, "node.startup"), "manual") != 0 ||
+	       strcmp(record_get(binding->record, "node.conn[0].startup"), "manual") != 0;
 }
 
 /* @bound is the result of node_bindings_are_full_mesh(). */
-static void tell_taken(struct plan *plan, const char *what, const char *section, const char *portal,
-		       const char *way, bool bound)
+static void report_imported_login(struct plan *plan, const char *what, const char *section, const char *portal,
+		       const char *binding, bool bound)
 {
-	if (bound && plan_add(plan, section, "from", way, NULL) == 0)
-		plan_tell(plan, PLAN_TAKEN, what, "[%s] portal = %s, from = %s", section, portal, way);
+	if (bound && plan_add(plan, section, "from", binding, NULL) == 0)
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s, from = %s", section, portal, binding);
 	else
-		plan_tell(plan, PLAN_TAKEN, what, "[%s] portal = %s%s", section, portal,
-			  way[0] ? ", by the interface that the routes say" : "");
+		plan_report(plan, PLAN_IMPORTED, what, "[%s] portal = %s%s", section, portal,
+			  binding[0] ? ", by the interface that the routes say" : "");
 }
 
 /*
  * @duplicate means that an earlier record has the same portal and interface, with a different tag.
  */
-static void take_node(struct plan *plan, const struct node_way *way, const char *host, bool bound,
-		      bool twin)
+static void import_node(struct plan *plan, const struct node_binding *binding, const char *host, bool bound,
+		      bool duplicate)
 {
-	const struct record *record = way->record;
+	const struct record *record = binding->record;
 	const char *target = record_get(record, "node.name");
 	const char *iface = record_get(record, "iface.iscsi_ifacename");
-	const char *reason = obstacle(record, host);
-	const bool usual = strcmp(iface, "default") == 0;
+	const char *reason = unsupported_reason(record, host);
+	const bool default_iface = strcmp(iface, "default") == 0;
 	cleanup(freep) char *portal = format_portal(record_get(record, "node.conn[0].address"),
 						    record_get(record, "node.conn[0].port"));
 	cleanup(freep) char *section = plan_format("login %s", target);
-	cleanup(freep) char *what = plan_format("%s at %s%s%s", target, portal, usual ? "" : " by ",
-						usual ? "" : iface);
+	cleanup(freep) char *what = plan_format("%s at %s%s%s", target, portal, default_iface ? "" : " by ",
+						default_iface ? "" : iface);
 	char name[ISCSI_NAME_SIZE];
 	struct fault fault = { 0 };
 
-	if (!is_needed(way)) {
-		plan_tell(plan, PLAN_NOT_NEEDED, what,
+	if (!is_needed(binding)) {
+		plan_report(plan, PLAN_NOT_NEEDED, what,
 			  "nobody is logged in, nor will be at the next boot; when it is needed: "
 			  "`pathctl target add %s %s`, `pathctl login %s`",
 			  target, portal, target);
@@ -274,73 +274,73 @@ static void take_node(struct plan *plan, const struct node_way *way, const char 
 	if (!reason &&
 	    (iscsi_target_fold(target, name, &fault) < 0 || check_portal(portal, &fault) < 0))
 		reason = fault.text;
-	if (!reason && !bound && !twin && plan_has(plan, section, "portal", portal)) {
-		plan_tell(plan, PLAN_LOST, what,
+	if (!reason && !bound && !duplicate && plan_has(plan, section, "portal", portal)) {
+		plan_report(plan, PLAN_NOT_IMPORTED, what,
 			  "not each interface leads to each portal, so one is taken for this one: "
 			  "if it has more, give `pathctl login %s --portal %s --persistent` a --from "
 			  "for each",
 			  target, portal);
-		take_auth(plan, record, &node_auth, section, target);
+		import_chap(plan, record, &node_auth, section, target);
 		return;
 	}
 	if (!reason && plan_add(plan, section, "portal", portal, &fault) < 0)
 		reason = fault.text;
 	if (reason) {
 		plan->lacks_login = true;
-		plan_tell(plan, PLAN_LOST, what, "%s", reason);
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", reason);
 		return;
 	}
-	tell_taken(plan, what, section, portal, node_way_name(record), bound);
+	report_imported_login(plan, what, section, portal, node_binding_name(record), bound);
 	plan_set(plan, "daemon", "adopt", "all", NULL); /* keep its running session */
-	take_auth(plan, record, &node_auth, section, target);
+	import_chap(plan, record, &node_auth, section, target);
 	import_node_options(plan, record, section);
 }
 
-static void take_nodes(struct plan *plan, const char *root, struct record_list *list)
+static void import_node_list(struct plan *plan, const char *root, struct record_list *list)
 {
 	cleanup(freep) char *host = read_initiator(root, "InitiatorName");
-	cleanup(freep) struct node_way *ways = running_match(root, list);
-	cleanup(freep) struct node_way *taken = plan_need(calloc(list->count + 1, sizeof(*taken)));
+	cleanup(freep) struct node_binding *bindings = running_match(root, list);
+	cleanup(freep) struct node_binding *selected = plan_check_alloc(calloc(list->count + 1, sizeof(*selected)));
 	size_t count = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
-		node_way_find(root, list->records[i]);
-		if (!obstacle(ways[i].record, host) && is_needed(&ways[i]))
-			taken[count++] = ways[i];
+		node_binding_resolve(root, list->records[i]);
+		if (!unsupported_reason(bindings[i].record, host) && is_needed(&bindings[i]))
+			selected[count++] = bindings[i];
 	}
 	for (size_t i = 0; i < list->count; i++)
-		take_node(plan, &ways[i], host,
-			  node_ways_cross(taken, count, record_get(ways[i].record, "node.name")),
-			  node_way_is_twin(taken, count, ways[i].record));
+		import_node(plan, &bindings[i], host,
+			  node_bindings_are_full_mesh(selected, count, record_get(bindings[i].record, "node.name")),
+			  node_binding_is_duplicate(selected, count, bindings[i].record));
 }
 
 /* ---- entry point ---- */
 
-static void import_kind(struct plan *plan, const char *root, const char *folder,
+static void import_kind(struct plan *plan, const char *root, const char *directory,
 			enum record_kind kind)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 	struct fault fault = { 0 };
 
-	if (record_list_read(folder, kind, &list, &fault) < 0) {
+	if (record_list_read(directory, kind, &list, &fault) < 0) {
 		plan->lacks_login |= kind == RECORD_NODE;
-		plan_tell(plan, PLAN_LOST, folder, "%s", fault.text);
+		plan_report(plan, PLAN_NOT_IMPORTED, directory, "%s", fault.text);
 	}
 	for (size_t i = 0; i < list.complaint_count; i++)
-		plan_tell(plan, PLAN_LOST, list.complaints[i], "cannot be read");
+		plan_report(plan, PLAN_NOT_IMPORTED, list.complaints[i], "cannot be read");
 	if (kind == RECORD_NODE)
-		take_nodes(plan, root, &list);
+		import_node_list(plan, root, &list);
 	else
 		for (size_t i = 0; i < list.count; i++)
-			take_source(plan, list.records[i]);
+			import_discovery_portal(plan, list.records[i]);
 }
 
-static void report_isns(struct plan *plan, const char *folder)
+static void report_isns(struct plan *plan, const char *directory)
 {
-	glob_t servers = machine_find("%s/isns/*", folder);
+	glob_t servers = machine_find("%s/isns/*", directory);
 
 	for (size_t i = 0; i < servers.gl_pathc; i++)
-		plan_tell(plan, PLAN_LOST, servers.gl_pathv[i],
+		plan_report(plan, PLAN_NOT_IMPORTED, servers.gl_pathv[i],
 			  "iSNS servers are not taken along: `pathctl isns add` adds one");
 	globfree(&servers);
 }
@@ -354,7 +354,7 @@ static void report_boot(struct plan *plan, const char *root)
 		cleanup(freep) char *path = plan_format("%s%s", root, signs[i]);
 
 		if (access(path, F_OK) == 0)
-			plan_tell(plan, PLAN_LOST, signs[i],
+			plan_report(plan, PLAN_NOT_IMPORTED, signs[i],
 				  "the initramfs is not changed over: where this host boots by iSCSI, keep "
 				  "open-iscsi installed, or see pathd-boot(7)");
 	}
@@ -362,14 +362,14 @@ static void report_boot(struct plan *plan, const char *root)
 
 void import_nodes(struct plan *plan, const char *root)
 {
-	cleanup(freep) char *folder = record_folder(root);
+	cleanup(freep) char *directory = record_directory(root);
 
-	take_name(plan, root, "InitiatorName", "name");
-	take_name(plan, root, "InitiatorAlias", "alias");
+	import_initiator_value(plan, root, "InitiatorName", "name");
+	import_initiator_value(plan, root, "InitiatorAlias", "alias");
 	report_boot(plan, root);
-	if (!folder)
+	if (!directory)
 		return;
-	import_kind(plan, root, folder, RECORD_SENDTARGETS);
-	import_kind(plan, root, folder, RECORD_NODE);
-	report_isns(plan, folder);
+	import_kind(plan, root, directory, RECORD_SENDTARGETS);
+	import_kind(plan, root, directory, RECORD_NODE);
+	report_isns(plan, directory);
 }

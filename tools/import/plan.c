@@ -40,7 +40,7 @@ void plan_free(struct plan *plan)
 }
 
 /* pathctl exits when it runs out of memory, because an incomplete plan would be worse. */
-void *plan_need(void *memory)
+void *plan_check_alloc(void *memory)
 {
 	if (!memory) {
 		fputs("pathctl: no memory\n", stderr);
@@ -51,14 +51,14 @@ void *plan_need(void *memory)
 
 static void *grow(void *array, size_t count, size_t size)
 {
-	return plan_need(reallocarray(array, count + 1, size));
+	return plan_check_alloc(reallocarray(array, count + 1, size));
 }
 
 char *plan_format_list(const char *format, va_list arguments)
 {
 	char *text = NULL;
 
-	return vasprintf(&text, format, arguments) < 0 ? plan_need(NULL) : text;
+	return vasprintf(&text, format, arguments) < 0 ? plan_check_alloc(NULL) : text;
 }
 
 char *plan_format(const char *format, ...)
@@ -74,7 +74,7 @@ char *plan_format(const char *format, ...)
 
 /* ---- report ---- */
 
-void plan_tell(struct plan *plan, enum plan_verdict verdict, const char *what, const char *format,
+void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what, const char *format,
 	       ...)
 {
 	cleanup(freep) char *how = NULL;
@@ -89,7 +89,7 @@ void plan_tell(struct plan *plan, enum plan_verdict verdict, const char *what, c
 	plan->lines = grow(plan->lines, plan->line_count, sizeof(*plan->lines));
 	plan->lines[plan->line_count++] = (struct plan_line){
 		.verdict = verdict,
-		.what = plan_need(strdup(what)),
+		.what = plan_check_alloc(strdup(what)),
 		.how = take(how),
 	};
 }
@@ -122,9 +122,9 @@ static void append(struct plan *plan, const char *section, const char *key, cons
 {
 	plan->settings = grow(plan->settings, plan->setting_count, sizeof(*plan->settings));
 	plan->settings[plan->setting_count++] = (struct plan_setting){
-		.section = plan_need(strdup(section)),
-		.key = plan_need(strdup(key)),
-		.value = plan_need(strdup(value)),
+		.section = plan_check_alloc(strdup(section)),
+		.key = plan_check_alloc(strdup(key)),
+		.value = plan_check_alloc(strdup(value)),
 	};
 }
 
@@ -192,8 +192,8 @@ static char *secret_text(const char *secret)
 	char *text;
 
 	if (strncasecmp(secret, "0x", 2) != 0)
-		return plan_need(strdup(secret));
-	text = plan_need(malloc(2 * length + 3));
+		return plan_check_alloc(strdup(secret));
+	text = plan_check_alloc(malloc(2 * length + 3));
 	strcpy(text, "0x");
 	hex_format((const uint8_t *)secret, length, text + 2);
 	return text;
@@ -222,7 +222,7 @@ int plan_set_secret(struct plan *plan, const char *section, const char *key, con
 
 /* ---- the file ---- */
 
-static bool came_before(const struct plan *plan, size_t setting)
+static bool section_seen_before(const struct plan *plan, size_t setting)
 {
 	for (size_t i = 0; i < setting; i++)
 		if (strcmp(plan->settings[i].section, plan->settings[setting].section) == 0)
@@ -254,7 +254,7 @@ char *plan_text(const struct plan *plan)
 	      "# logins and single maps: each of these stands in one file only.\n",
 	      out);
 	for (size_t i = 0; i < plan->setting_count; i++)
-		if (!came_before(plan, i))
+		if (!section_seen_before(plan, i))
 			print_section(out, plan, i);
 	if (fclose(out) != 0) {
 		free(text);

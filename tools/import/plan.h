@@ -13,14 +13,14 @@
 
 #define PLAN_SECRETS "/etc/pathd/import" /* directory for secrets; readable only by root */
 
-enum plan_verdict {
-	PLAN_TAKEN,
+enum plan_outcome {
+	PLAN_IMPORTED,
 	PLAN_NOT_NEEDED,
-	PLAN_LOST, /* the user must act or do without the setting */
+	PLAN_NOT_IMPORTED, /* the user must act or do without the setting */
 };
 
 struct plan_line {
-	enum plan_verdict verdict;
+	enum plan_outcome verdict;
 	char *what; /* the item as it appears in the original files */
 	char *how;  /* the pathd equivalent, or why there is none */
 };
@@ -47,7 +47,7 @@ struct plan {
 void plan_free(struct plan *plan); /* also usable with cleanup() */
 
 /** plan_check_alloc - return @memory, or exit the program if it is NULL. */
-void *plan_need(void *memory);
+void *plan_check_alloc(void *memory);
 
 /** plan_format - return a formatted string that the caller frees. Exits if out of memory. */
 char *plan_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -57,7 +57,7 @@ char *plan_format_list(const char *format, va_list arguments);
  * plan_report - add a report line with the outcome for @what, unless the same line already exists.
  * @format: how the item was imported, or why it was not; must never contain a secret
  */
-void plan_tell(struct plan *plan, enum plan_verdict verdict, const char *what, const char *format,
+void plan_report(struct plan *plan, enum plan_outcome verdict, const char *what, const char *format,
 	       ...) __attribute__((format(printf, 4, 5)));
 
 /**

@@ -12,15 +12,15 @@
 #include "plan.h"
 #include "record.h"
 
-#define OUR_MARK "pathd:" /* prefix of the iface name in pathd's sessions */
+#define PATHD_IFACE_PREFIX "pathd:" /* prefix of the iface name in pathd's sessions */
 
 /* sysfs attributes and the corresponding record keys. */
-static const char *const of_connection[][2] = {
+static const char *const connection_keys[][2] = {
 	{ "persistent_address", "node.conn[0].address" },
 	{ "persistent_port", "node.conn[0].port" },
 };
 
-static const char *const of_session[][2] = {
+static const char *const session_keys[][2] = {
 	{ "targetname", "node.name" },
 	{ "tpgt", "node.tpgt" },
 	{ "ifacename", "iface.iscsi_ifacename" },
@@ -35,11 +35,11 @@ static const char *const credentials[][2] = {
 };
 
 /* The kernel shows "(null)" for attributes that were never set. */
-static void read_keys(struct record *record, const char *folder, const char *const files[][2],
+static void read_keys(struct record *record, const char *directory, const char *const files[][2],
 		      size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
-		cleanup(freep) char *value = machine_line("%s/%s", folder, files[i][0]);
+		cleanup(freep) char *value = machine_line("%s/%s", directory, files[i][0]);
 
 		if (value[0] && strcmp(value, "(null)") != 0)
 			record_set(record, files[i][1], value, NULL);
@@ -66,17 +66,17 @@ static struct record *read_session(const char *root, const char *connection)
 	const char *number = strrchr(connection, '/') + strlen("/connection");
 	cleanup(freep) char *session = plan_format("%s/sys/class/iscsi_session/session%.*s", root,
 						   (int)strcspn(number, ":"), number);
-	struct record *record = plan_need(record_new(RECORD_NODE));
+	struct record *record = plan_check_alloc(record_new(RECORD_NODE));
 
-	read_keys(record, connection, of_connection, ARRAY_SIZE(of_connection));
-	read_keys(record, session, of_session, ARRAY_SIZE(of_session));
+	read_keys(record, connection, connection_keys, ARRAY_SIZE(connection_keys));
+	read_keys(record, session, session_keys, ARRAY_SIZE(session_keys));
 	read_keys(record, session, credentials, ARRAY_SIZE(credentials));
 	if (!is_software(root, session))
 		record_set(record, "iface.transport_name", "other", NULL);
 	return record;
 }
 
-static bool agree(const struct record *a, const struct record *b, const char *key)
+static bool same_value(const struct record *a, const struct record *b, const char *key)
 {
 	return strcmp(record_get(a, key), record_get(b, key)) == 0;
 }
@@ -85,16 +85,16 @@ static bool agree(const struct record *a, const struct record *b, const char *ke
  * Scores how well @record matches @session, with 0 for a different target or portal. A portal has
  * one record per iface, and records with its former tags also remain.
  */
-static int likeness(const struct record *record, const struct record *session)
+static int match_score(const struct record *record, const struct record *session)
 {
-	if (!agree(record, session, "node.name") || !agree(record, session, "node.conn[0].address") ||
-	    !agree(record, session, "node.conn[0].port"))
+	if (!same_value(record, session, "node.name") || !same_value(record, session, "node.conn[0].address") ||
+	    !same_value(record, session, "node.conn[0].port"))
 		return 0;
-	return 1 + 2 * agree(record, session, "iface.iscsi_ifacename") +
-	       agree(record, session, "node.tpgt");
+	return 1 + 2 * same_value(record, session, "iface.iscsi_ifacename") +
+	       same_value(record, session, "node.tpgt");
 }
 
-static void lend_credentials(struct record *record, const struct record *session)
+static void copy_credentials(struct record *record, const struct record *session)
 {
 	if (record_get(record, "node.session.auth.password")[0] ||
 	    !record_get(session, "node.session.auth.password")[0])
@@ -104,51 +104,51 @@ static void lend_credentials(struct record *record, const struct record *session
 }
 
 /* Marks the records that match @session best. Returns whether there are any. */
-static bool mark_records(struct record_list *list, struct node_way *ways,
+static bool mark_records(struct record_list *list, struct node_binding *bindings,
 			 const struct record *session)
 {
 	int best = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
-		const int like = likeness(list->records[i], session);
+		const int score = match_score(list->records[i], session);
 
-		best = like > best ? like : best;
+		best = score > best ? score : best;
 	}
 	for (size_t i = 0; best > 0 && i < list->count; i++) {
-		if (likeness(list->records[i], session) < best)
+		if (match_score(list->records[i], session) < best)
 			continue;
-		ways[i].in_use = true;
-		ways[i].runs |= agree(list->records[i], session, "iface.iscsi_ifacename");
-		lend_credentials(list->records[i], session);
+		bindings[i].in_use = true;
+		bindings[i].runs |= same_value(list->records[i], session, "iface.iscsi_ifacename");
+		copy_credentials(list->records[i], session);
 	}
 	return best > 0;
 }
 
 static bool needs_record(const struct record *session)
 {
-	return strncmp(record_get(session, "iface.iscsi_ifacename"), OUR_MARK, strlen(OUR_MARK)) != 0 &&
+	return strncmp(record_get(session, "iface.iscsi_ifacename"), PATHD_IFACE_PREFIX, strlen(PATHD_IFACE_PREFIX)) != 0 &&
 	       strcmp(record_get(session, "iface.transport_name"), "tcp") == 0 &&
 	       record_get(session, "node.name")[0];
 }
 
-struct node_way *running_match(const char *root, struct record_list *list)
+struct node_binding *running_match(const char *root, struct record_list *list)
 {
 	glob_t connections = machine_find("%s/sys/class/iscsi_connection/connection*", root);
-	const size_t most = list->count + connections.gl_pathc + 1;
-	struct node_way *ways = plan_need(calloc(most, sizeof(*ways)));
+	const size_t capacity = list->count + connections.gl_pathc + 1;
+	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
 
-	list->records = plan_need(reallocarray(list->records, most, sizeof(*list->records)));
+	list->records = plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));
 	for (size_t i = 0; i < connections.gl_pathc; i++) {
 		cleanup(record_freep) struct record *session =
 			read_session(root, connections.gl_pathv[i]);
 
-		if (mark_records(list, ways, session) || !needs_record(session))
+		if (mark_records(list, bindings, session) || !needs_record(session))
 			continue;
-		ways[list->count].in_use = true;
+		bindings[list->count].in_use = true;
 		list->records[list->count++] = take(session);
 	}
 	for (size_t i = 0; i < list->count; i++)
-		ways[i].record = list->records[i];
+		bindings[i].record = list->records[i];
 	globfree(&connections);
-	return ways;
+	return bindings;
 }

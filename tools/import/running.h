@@ -2,7 +2,7 @@
 /* Matches the kernel's iSCSI sessions to the open-iscsi records that they were created from. */
 #pragma once
 
-struct node_way;
+struct node_binding;
 struct record_list;
 
 /**
@@ -12,4 +12,4 @@ struct record_list;
  *
  * Returns an array with one entry per record of @list, which the caller frees.
  */
-struct node_way *running_match(const char *root, struct record_list *list);
+struct node_binding *running_match(const char *root, struct record_list *list);

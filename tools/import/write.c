@@ -5,9 +5,9 @@
 
 #include "plan.h"
 
-static int make_folder(const char *root, const char *folder, mode_t mode, struct fault *fault)
+static int make_directory(const char *root, const char *directory, mode_t mode, struct fault *fault)
 {
-	cleanup(freep) char *path = plan_format("%s%s", root, folder);
+	cleanup(freep) char *path = plan_format("%s%s", root, directory);
 
 	if (mkdir(path, mode) < 0 && errno != EEXIST)
 		return fault_set(fault, -errno, "%s: %m", path);
@@ -18,8 +18,8 @@ static int write_file(const char *root, const char *file, const char *text, mode
 		      struct fault *fault)
 {
 	cleanup(freep) char *path = plan_format("%s%s", root, file);
-	cleanup(freep) char *fresh = plan_format("%s.new", path); /* the daemon reads *.conf only */
-	const int code = whole_file_write(AT_FDCWD, fresh, path, text, mode);
+	cleanup(freep) char *temp_path = plan_format("%s.new", path); /* the daemon reads *.conf only */
+	const int code = whole_file_write(AT_FDCWD, temp_path, path, text, mode);
 
 	return code < 0 ? fault_set(fault, code, "%s: %s", path, strerror(-code)) : 0;
 }
@@ -27,7 +27,7 @@ static int write_file(const char *root, const char *file, const char *text, mode
 bool import_drops_logins(const struct plan *plan, const char *root)
 {
 	cleanup(freep) char *path = plan_format("%s%s", root, IMPORT_FILE);
-	cleanup(freep) char *text = plan_need(plan_text(plan));
+	cleanup(freep) char *text = plan_check_alloc(plan_text(plan));
 	cleanup(fclosep) FILE *file = fopen(path, "re");
 	cleanup(freep) char *line = NULL;
 	size_t size = 0;
@@ -44,9 +44,9 @@ int import_write(const struct plan *plan, const char *root, struct fault *fault)
 
 	if (!text)
 		return fault_set(fault, -ENOMEM, "no memory");
-	if (make_folder(root, "/etc/pathd", 0755, fault) < 0 ||
-	    make_folder(root, "/etc/pathd/conf.d", 0755, fault) < 0 ||
-	    make_folder(root, PLAN_SECRETS, 0700, fault) < 0)
+	if (make_directory(root, "/etc/pathd", 0755, fault) < 0 ||
+	    make_directory(root, "/etc/pathd/conf.d", 0755, fault) < 0 ||
+	    make_directory(root, PLAN_SECRETS, 0700, fault) < 0)
 		return fault->code;
 	for (size_t i = 0; i < plan->secret_count; i++)
 		if (write_file(root, plan->secrets[i].path, plan->secrets[i].text, 0600, fault) < 0)

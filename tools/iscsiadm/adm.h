@@ -13,8 +13,8 @@
 #include "status.h"
 
 #define ADM_VERSION "2.1.8" /* the open-iscsi version whose formats are imitated */
-#define ADM_ASK_MS 10000    /* for calls that do not involve a target */
-#define ADM_WORK_MS 120000  /* for calls that wait for a target */
+#define ADM_QUERY_TIMEOUT_MS 10000    /* for calls that do not involve a target */
+#define ADM_TARGET_TIMEOUT_MS 120000  /* for calls that wait for a target */
 
 struct adm {
 	const struct adm_options *options;
@@ -25,7 +25,7 @@ struct adm {
 };
 
 /** adm_error - print "iscsiadm: …" to adm->errors. Returns @status. */
-enum adm_status adm_complain(const struct adm *adm, enum adm_status status, const char *format, ...)
+enum adm_status adm_error(const struct adm *adm, enum adm_status status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /**

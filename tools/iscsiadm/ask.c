@@ -18,7 +18,7 @@ void adm_call_begin(struct adm_call *call, const char *method, struct json_objec
 
 	*call = (struct adm_call){ 0 };
 	snprintf(name, sizeof(name), "org.pathd.%s", method);
-	if (client_open(pathd_socket(), ADM_ASK_MS, &call->client, &call->fault) < 0)
+	if (client_open(pathd_socket(), ADM_QUERY_TIMEOUT_MS, &call->client, &call->fault) < 0)
 		json_object_put(parameters);
 	else
 		client_send(call->client, name, parameters, false, &call->fault);
@@ -45,7 +45,7 @@ int adm_fault_read(struct json_object *object, struct fault *fault)
 
 	if (*parameter)
 		return fault_set(fault, -EINVAL, "%s %s", parameter, reason);
-	return fault_because(fault, row ? (int)row->cause : CAUSE_OF_CODE,
+	return fault_set_cause(fault, row ? (int)row->cause : CAUSE_OF_CODE,
 			     code > 0 && code < 4096 ? (int)-code : -known, "%s",
 			     *reason ? reason : "pathd does not say why");
 }

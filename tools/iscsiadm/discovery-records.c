@@ -33,7 +33,7 @@ static struct record *find(const struct record_list *sources, const struct adm_p
 	return NULL;
 }
 
-static struct record *make(const struct adm *adm, const struct adm_portal *portal,
+static struct record *new_source(const struct adm *adm, const struct adm_portal *portal,
 			   struct fault *fault)
 {
 	cleanup(record_freep) struct record *source = record_new(RECORD_SENDTARGETS);
@@ -85,7 +85,7 @@ static enum adm_status print_tree(const struct adm *adm, const struct record_lis
 	size_t count;
 
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fputs("SENDTARGETS:\n", adm->out);
 	for (size_t i = 0; i < sources->count; i++) {
 		struct adm_portal portal;
@@ -122,7 +122,7 @@ static enum adm_status save(const struct adm *adm, struct record *source)
 
 	return record_save(adm->folder, source, &fault) == 0 ?
 		       ADM_DONE :
-		       adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		       adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 }
 
 static enum adm_status update(const struct adm *adm, struct record *source)
@@ -131,13 +131,13 @@ static enum adm_status update(const struct adm *adm, struct record *source)
 	enum adm_status status;
 
 	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
-		return adm_complain(adm, ADM_INVALID, "Update requires name and value.");
+		return adm_error(adm, ADM_INVALID, "Update requires name and value.");
 	status = adm_record_update(adm, source);
 	return status == ADM_DONE ? save(adm, source) : status;
 }
 
 /* Also deletes the nodes that this portal discovered, except those that have a session. */
-static enum adm_status forget(const struct adm *adm, const struct record *source,
+static enum adm_status delete_source(const struct adm *adm, const struct record *source,
 			      const struct adm_portal *portal)
 {
 	cleanup(record_list_free) struct record_list nodes = { 0 };
@@ -146,7 +146,7 @@ static enum adm_status forget(const struct adm *adm, const struct record *source
 
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0 ||
 	    record_delete(adm->folder, source, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	found.records = calloc(nodes.count + 1, sizeof(struct record *));
 	for (size_t i = 0; found.records && i < nodes.count; i++) {
 		struct record *node = nodes.records[i];
@@ -155,40 +155,40 @@ static enum adm_status forget(const struct adm *adm, const struct record *source
 		    atoi(record_get(node, "node.discovery_port")) == portal->port)
 			found.records[found.count++] = node;
 	}
-	adm_nodes_forget(adm, &found);
+	adm_nodes_delete_unused(adm, &found);
 	free(found.records);
 	return ADM_DONE;
 }
 
 /* `-m discovery` always starts from the defaults in iscsid.conf, even if a record exists. */
-static enum adm_status ask(const struct adm *adm, struct record *there, struct record *fresh,
+static enum adm_status save_and_discover(const struct adm *adm, struct record *existing, struct record *fresh,
 			   const struct adm_portal *portal)
 {
-	struct record *source = adm->options->mode == ADM_DISCOVERY || !there ? fresh : there;
+	struct record *source = adm->options->mode == ADM_DISCOVERY || !existing ? fresh : existing;
 	enum adm_status status = ADM_DONE;
 
 	if (!(adm->options->operations & ADM_NONPERSISTENT)) {
 		struct fault fault = { 0 };
 		cleanup(closep) const int lock = record_lock(adm->folder, &fault);
 
-		status = lock < 0 ? adm_complain(adm, ADM_NO_RECORD, "%s", fault.text) :
+		status = lock < 0 ? adm_error(adm, ADM_NO_RECORD, "%s", fault.text) :
 				    save(adm, source);
 	}
 	return status == ADM_DONE ? adm_discover(adm, source, portal) : status;
 }
 
-static bool asks(const struct adm_options *options)
+static bool runs_discovery(const struct adm_options *options)
 {
 	return options->discover || (options->mode == ADM_DISCOVERY && options->type);
 }
 
-static enum adm_status use_one(const struct adm *adm, struct record *there, struct record *fresh,
+static enum adm_status run_operation(const struct adm *adm, struct record *existing, struct record *fresh,
 			       const struct adm_portal *portal)
 {
 	const unsigned int operations = adm->options->operations;
 
-	if (asks(adm->options))
-		return ask(adm, there, fresh, portal);
+	if (runs_discovery(adm->options))
+		return save_and_discover(adm, existing, fresh, portal);
 	if (operations & ADM_NEW) {
 		if (save(adm, fresh) != ADM_DONE)
 			return ADM_NO_RECORD;
@@ -196,14 +196,14 @@ static enum adm_status use_one(const struct adm *adm, struct record *there, stru
 			portal->port);
 		return ADM_DONE;
 	}
-	if (!there)
-		return adm_complain(adm, ADM_NO_RECORD, "Discovery record [%s,%u] not found.",
+	if (!existing)
+		return adm_error(adm, ADM_NO_RECORD, "Discovery record [%s,%u] not found.",
 				    portal->address, portal->port);
 	if (operations & ADM_UPDATE)
-		return update(adm, there);
+		return update(adm, existing);
 	if (operations & ADM_DELETE)
-		return forget(adm, there, portal);
-	return adm_record_print(adm, there);
+		return delete_source(adm, existing, portal);
+	return adm_record_print(adm, existing);
 }
 
 static enum adm_status check_type(const struct adm *adm, const char *type)
@@ -211,9 +211,9 @@ static enum adm_status check_type(const struct adm *adm, const char *type)
 	if (strcmp(type, "st") == 0 || strcmp(type, "sendtargets") == 0)
 		return ADM_DONE;
 	if (strcmp(type, "fw") == 0)
-		return adm_complain(adm, ADM_NOTHING_FOUND,
+		return adm_error(adm, ADM_NOTHING_FOUND,
 				    "Could not get list of targets from firmware.");
-	return adm_complain(adm,
+	return adm_error(adm,
 			    strcmp(type, "isns") == 0 || strcmp(type, "slp") == 0 ?
 				    ADM_NOT_SUPPORTED :
 				    ADM_INVALID,
@@ -232,24 +232,24 @@ enum adm_status adm_discovery(struct adm *adm)
 
 	if (status != ADM_DONE)
 		return status;
-	if (!asks(options) && (options->operations & (ADM_NEW | ADM_UPDATE | ADM_DELETE)))
+	if (!runs_discovery(options) && (options->operations & (ADM_NEW | ADM_UPDATE | ADM_DELETE)))
 		lock = record_lock(adm->folder, &fault);
 	if (fault.code < 0 ||
 	    record_list_read(adm->folder, RECORD_SENDTARGETS, &sources, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (!options->type && !options->portal)
 		return list(adm, &sources);
 	if (!options->portal)
-		return adm_complain(adm, ADM_INVALID,
+		return adm_error(adm, ADM_INVALID,
 				    "Please specify portal as <ipaddr>[:<ipport>]");
 	if (!options->type && options->mode == ADM_DISCOVERYDB)
-		return adm_complain(adm, ADM_INVALID,
+		return adm_error(adm, ADM_INVALID,
 				    "Invalid command. Portal not needed or Possibly missing "
 				    "discovery --type.");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
-		return adm_complain(adm, ADM_INVALID, "%s", fault.text);
-	fresh = make(adm, &portal, &fault);
+		return adm_error(adm, ADM_INVALID, "%s", fault.text);
+	fresh = new_source(adm, &portal, &fault);
 	if (!fresh)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
-	return use_one(adm, find(&sources, &portal), fresh, &portal);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
+	return run_operation(adm, find(&sources, &portal), fresh, &portal);
 }

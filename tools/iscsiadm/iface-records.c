@@ -10,14 +10,14 @@
 #include "node.h"
 #include "session.h"
 
-static const char *shown(const struct record *iface, const char *key)
+static const char *display_value(const struct record *iface, const char *key)
 {
 	const char *value = record_get(iface, key);
 
 	return *value ? value : "<empty>";
 }
 
-static bool is_special(const char *name)
+static bool is_builtin(const char *name)
 {
 	return strcmp(name, ADM_DEFAULT_IFACE) == 0 || strcmp(name, "iser") == 0;
 }
@@ -25,9 +25,9 @@ static bool is_special(const char *name)
 static void print_line(const struct adm *adm, const struct record *iface)
 {
 	fprintf(adm->out, "%s %s,%s,%s,%s,%s\n", record_get(iface, "iface.iscsi_ifacename"),
-		shown(iface, "iface.transport_name"), shown(iface, "iface.hwaddress"),
-		shown(iface, "iface.ipaddress"), shown(iface, "iface.net_ifacename"),
-		shown(iface, "iface.initiatorname"));
+		display_value(iface, "iface.transport_name"), display_value(iface, "iface.hwaddress"),
+		display_value(iface, "iface.ipaddress"), display_value(iface, "iface.net_ifacename"),
+		display_value(iface, "iface.initiatorname"));
 }
 
 static void print_nodes(const struct adm *adm, const char *name, const struct record_list *nodes)
@@ -59,10 +59,10 @@ static enum adm_status list(const struct adm *adm, const struct record_list *ifa
 	struct fault fault = { 0 };
 
 	if (adm->options->print > 1)
-		return adm_complain(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 1.",
+		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 1.",
 				    adm->options->print);
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; i < ifaces->count; i++) {
 		const struct record *iface = ifaces->records[i];
 		const char *own = record_get(iface, "iface.iscsi_ifacename");
@@ -82,7 +82,7 @@ static enum adm_status save(const struct adm *adm, struct record *iface)
 	struct fault fault = { 0 };
 
 	if (record_save(adm->folder, iface, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out, "%s updated.\n", record_get(iface, "iface.iscsi_ifacename"));
 	return ADM_DONE;
 }
@@ -98,23 +98,23 @@ static bool has_sessions(const struct adm *adm)
 	       adm_sessions_read(&sessions, &fault) == 0 && adm_nodes_are_used(&sessions, &nodes);
 }
 
-static enum adm_status make(const struct adm *adm, const char *name)
+static enum adm_status create_iface(const struct adm *adm, const char *name)
 {
 	cleanup(record_freep) struct record *iface = record_new(RECORD_IFACE);
 	struct fault fault = { 0 };
 	enum adm_status status;
 
-	if (is_special(name))
-		return adm_complain(adm, ADM_INVALID, "Could not create new interface %s.", name);
+	if (is_builtin(name))
+		return adm_error(adm, ADM_INVALID, "Could not create new interface %s.", name);
 	/*
 	 * The kubelet runs this at every mount. A recreated record would no longer match its
 	 * sessions.
 	 */
 	if (has_sessions(adm))
-		return adm_complain(adm, ADM_SESSION_EXISTS, "Could not create new interface %s.", name);
+		return adm_error(adm, ADM_SESSION_EXISTS, "Could not create new interface %s.", name);
 	if (!iface || record_set(iface, "iface.iscsi_ifacename", name, &fault) < 0 ||
 	    record_set(iface, "iface.transport_name", "tcp", &fault) < 0)
-		return adm_complain(adm, ADM_NO_MEMORY, "%s", fault.text);
+		return adm_error(adm, ADM_NO_MEMORY, "%s", fault.text);
 	status = save(adm, iface);
 	if (status == ADM_DONE)
 		fprintf(adm->out, "New interface %s added\n", name);
@@ -122,20 +122,20 @@ static enum adm_status make(const struct adm *adm, const char *name)
 }
 
 /* Node records contain a copy of their iface's settings, so update those copies. */
-static enum adm_status renew_nodes(const struct adm *adm, const char *name)
+static enum adm_status update_nodes(const struct adm *adm, const char *name)
 {
 	cleanup(record_list_free) struct record_list nodes = { 0 };
 	struct fault fault = { 0 };
 
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	for (size_t i = 0; i < nodes.count; i++) {
 		struct record *node = nodes.records[i];
 
 		if (strcmp(record_get(node, "iface.iscsi_ifacename"), name) == 0 &&
 		    (adm_iface_copy(adm, name, node, &fault) < 0 ||
 		     record_save(adm->folder, node, &fault) < 0))
-			return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+			return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	}
 	return ADM_DONE;
 }
@@ -143,23 +143,23 @@ static enum adm_status renew_nodes(const struct adm *adm, const char *name)
 static enum adm_status update(const struct adm *adm, const char *name, struct record *iface)
 {
 	const struct adm_options *options = adm->options;
-	struct adm_way way;
+	struct adm_binding binding;
 	struct fault fault = { 0 };
 	enum adm_status status;
 
 	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
-		return adm_complain(adm, ADM_INVALID, "Update requires name, value, and iface.");
-	if (is_special(name))
-		return adm_complain(adm, ADM_INVALID,
+		return adm_error(adm, ADM_INVALID, "Update requires name, value, and iface.");
+	if (is_builtin(name))
+		return adm_error(adm, ADM_INVALID,
 				    "iface %s is a special interface and cannot be modified.",
 				    name);
 	status = adm_record_update(adm, iface);
 	/* Report unsupported settings now, instead of failing at every login. */
-	if (status == ADM_DONE && adm_iface_way(iface, &way, &fault) < 0)
-		status = adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
+	if (status == ADM_DONE && adm_iface_binding(iface, &binding, &fault) < 0)
+		status = adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	if (status == ADM_DONE)
 		status = save(adm, iface);
-	return status == ADM_DONE ? renew_nodes(adm, name) : status;
+	return status == ADM_DONE ? update_nodes(adm, name) : status;
 }
 
 static enum adm_status unbind(const struct adm *adm, const char *name, const struct record *iface)
@@ -168,41 +168,41 @@ static enum adm_status unbind(const struct adm *adm, const char *name, const str
 	struct fault fault = { 0 };
 	enum adm_status status = ADM_DONE;
 
-	if (is_special(name))
-		adm_complain(adm, ADM_INVALID,
+	if (is_builtin(name))
+		adm_error(adm, ADM_INVALID,
 			     "iface %s is a special interface and cannot be deleted.", name);
-	if (is_special(name) || !iface)
-		return adm_complain(adm, ADM_INVALID, "Could not delete iface %s: %s", name,
+	if (is_builtin(name) || !iface)
+		return adm_error(adm, ADM_INVALID, "Could not delete iface %s: %s", name,
 				    adm_status_text(ADM_INVALID));
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (adm_nodes_select(adm, &nodes) == ADM_DONE && nodes.count > 0)
 		status = adm_nodes_delete(adm, &nodes);
 	if (status != ADM_DONE)
 		return status;
 	if (record_delete(adm->folder, iface, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out, "%s unbound and deleted.\n", name);
 	return ADM_DONE;
 }
 
-static enum adm_status use_one(const struct adm *adm, const char *name, struct record *iface)
+static enum adm_status run_operation(const struct adm *adm, const char *name, struct record *iface)
 {
 	const unsigned int operations = adm->options->operations;
 
 	if (operations & ADM_NEW)
-		return make(adm, name);
+		return create_iface(adm, name);
 	if (operations & ADM_DELETE)
 		return unbind(adm, name, iface);
 	if (operations & ADM_APPLY)
 		return ADM_DONE; /* only relevant to offload HBAs, which have their own address */
 	if (!iface)
-		return adm_complain(adm, ADM_NO_RECORD, "Could not read iface info for %s.", name);
+		return adm_error(adm, ADM_NO_RECORD, "Could not read iface info for %s.", name);
 	return operations & ADM_UPDATE ? update(adm, name, iface) : adm_record_print(adm, iface);
 }
 
 /* Appends the two built-in ifaces, which are listed last. */
-static int add_special(const struct adm *adm, struct record_list *ifaces, struct fault *fault)
+static int add_builtin(const struct adm *adm, struct record_list *ifaces, struct fault *fault)
 {
 	const char *const names[] = { ADM_DEFAULT_IFACE, "iser" };
 	struct record **grown =
@@ -212,7 +212,7 @@ static int add_special(const struct adm *adm, struct record_list *ifaces, struct
 		return fault_set(fault, -ENOMEM, "no memory for the interfaces");
 	ifaces->records = grown;
 	for (size_t i = 0; i < 2; i++) {
-		struct record *iface = adm_iface_special(names[i]);
+		struct record *iface = adm_iface_builtin(names[i]);
 
 		if (!iface)
 			return fault_set(fault, -ENOMEM, "no memory for an interface");
@@ -231,16 +231,16 @@ enum adm_status adm_iface(struct adm *adm)
 	struct fault fault = { 0 };
 
 	if (!name && (options->operations & ~(unsigned int)ADM_SHOW))
-		return adm_complain(adm, ADM_NO_SUCH_SESSION, "No interface passed in.");
+		return adm_error(adm, ADM_NO_SUCH_SESSION, "No interface passed in.");
 	if (options->operations & (ADM_NEW | ADM_UPDATE | ADM_DELETE))
 		lock = record_lock(adm->folder, &fault);
 	if (fault.code < 0 || record_list_read(adm->folder, RECORD_IFACE, &ifaces, &fault) < 0 ||
-	    add_special(adm, &ifaces, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+	    add_builtin(adm, &ifaces, &fault) < 0)
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	if (!name || (options->operations == 0 && options->print > 0))
 		return list(adm, &ifaces, name);
 	for (size_t i = 0; i < ifaces.count; i++)
 		if (strcmp(record_get(ifaces.records[i], "iface.iscsi_ifacename"), name) == 0)
 			iface = ifaces.records[i];
-	return use_one(adm, name, iface);
+	return run_operation(adm, name, iface);
 }

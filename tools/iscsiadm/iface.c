@@ -30,22 +30,22 @@ static bool has_hardware_address(const char *interface, const char *address)
 
 static int find_by_hardware(const char *address, char interface[64], struct fault *fault)
 {
-	DIR *folder = opendir(NETWORK);
+	DIR *dir = opendir(NETWORK);
 	const struct dirent *entry;
 
-	while (folder && (entry = readdir(folder)))
+	while (dir && (entry = readdir(dir)))
 		if (has_hardware_address(entry->d_name, address)) {
 			snprintf(interface, 64, "%.63s", entry->d_name);
-			closedir(folder);
+			closedir(dir);
 			return 0;
 		}
-	if (folder)
-		closedir(folder);
+	if (dir)
+		closedir(dir);
 	return fault_set(fault, -EINVAL, "iface.hwaddress = %s: no interface has it", address);
 }
 
 /* Returns the value of @key. Some callers write "default" to mean that it is not set. */
-static const char *said(const struct record *record, const char *key)
+static const char *iface_value(const struct record *record, const char *key)
 {
 	const char *value = record_get(record, key);
 
@@ -56,36 +56,36 @@ static const char *said(const struct record *record, const char *key)
  * A record may specify the host's own initiator name. Its sessions are then treated like any other,
  * and follow changes of that name.
  */
-static bool is_of_host(const char *initiator)
+static bool is_host_initiator(const char *initiator)
 {
 	struct adm_call call;
 	bool same;
 
 	adm_call_begin(&call, "GetNode", NULL);
-	same = adm_call_end(&call, ADM_ASK_MS) == 0 &&
+	same = adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
 	       strcasecmp(text_of(call.answer, "name"), initiator) == 0;
 	adm_call_free(&call);
 	return same;
 }
 
-int adm_iface_way(const struct record *record, struct adm_way *way, struct fault *fault)
+int adm_iface_binding(const struct record *record, struct adm_binding *binding, struct fault *fault)
 {
 	const char *transport = record_get(record, "iface.transport_name");
-	const char *device = said(record, "iface.net_ifacename");
-	const char *address = said(record, "iface.ipaddress");
-	const char *hardware = said(record, "iface.hwaddress");
-	const char *initiator = said(record, "iface.initiatorname");
+	const char *device = iface_value(record, "iface.net_ifacename");
+	const char *address = iface_value(record, "iface.ipaddress");
+	const char *hardware = iface_value(record, "iface.hwaddress");
+	const char *initiator = iface_value(record, "iface.initiatorname");
 
 	if (*transport && strcmp(transport, "tcp") != 0)
 		return fault_set(fault, -EINVAL, "iface.transport_name = %s: pathd has tcp only",
 				 transport);
-	snprintf(way->initiator, sizeof(way->initiator), "%.255s",
-		 *initiator && !is_of_host(initiator) ? initiator : "");
-	snprintf(way->interface, sizeof(way->interface), "%.63s", *device ? device : address);
-	return *way->interface || !*hardware ? 0 : find_by_hardware(hardware, way->interface, fault);
+	snprintf(binding->initiator, sizeof(binding->initiator), "%.255s",
+		 *initiator && !is_host_initiator(initiator) ? initiator : "");
+	snprintf(binding->interface, sizeof(binding->interface), "%.63s", *device ? device : address);
+	return *binding->interface || !*hardware ? 0 : find_by_hardware(hardware, binding->interface, fault);
 }
 
-struct record *adm_iface_special(const char *name)
+struct record *adm_iface_builtin(const char *name)
 {
 	cleanup(record_freep) struct record *iface = NULL;
 	const bool is_iser = strcmp(name, "iser") == 0;
@@ -111,20 +111,20 @@ static const struct record *find(const struct adm *adm, const char *name, struct
 	for (size_t i = 0; i < list->count; i++)
 		if (strcmp(record_get(list->records[i], "iface.iscsi_ifacename"), name) == 0)
 			return list->records[i];
-	*made = adm_iface_special(name);
+	*made = adm_iface_builtin(name);
 	if (!*made)
 		fault_set(fault, -ENOENT, "Could not read iface info for %s.", name);
 	return *made;
 }
 
-int adm_iface_way_named(const struct adm *adm, const char *name, struct adm_way *way,
+int adm_iface_binding_by_name(const struct adm *adm, const char *name, struct adm_binding *binding,
 			struct fault *fault)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 	cleanup(record_freep) struct record *made = NULL;
 	const struct record *record = find(adm, name, &list, &made, fault);
 
-	return record ? adm_iface_way(record, way, fault) : fault->code;
+	return record ? adm_iface_binding(record, binding, fault) : fault->code;
 }
 
 int adm_iface_copy(const struct adm *adm, const char *name, struct record *node,
@@ -145,10 +145,10 @@ int adm_iface_copy(const struct adm *adm, const char *name, struct record *node,
 	return 0;
 }
 
-static bool leaves_by(const struct record *iface, const char *interface)
+static bool uses_interface(const struct record *iface, const char *interface)
 {
-	const char *device = said(iface, "iface.net_ifacename");
-	const char *address = said(iface, "iface.ipaddress");
+	const char *device = iface_value(iface, "iface.net_ifacename");
+	const char *address = iface_value(iface, "iface.ipaddress");
 
 	if (!*interface)
 		return !*device && !*address;
@@ -165,9 +165,9 @@ void adm_iface_name(const struct adm *adm, const char *interface, const char *in
 	    record_list_read(adm->folder, RECORD_IFACE, &list, NULL) < 0)
 		return;
 	for (size_t i = 0; i < list.count; i++)
-		if (leaves_by(list.records[i], interface) &&
+		if (uses_interface(list.records[i], interface) &&
 		    (!*initiator ||
-		     strcasecmp(said(list.records[i], "iface.initiatorname"), initiator) == 0))
+		     strcasecmp(iface_value(list.records[i], "iface.initiatorname"), initiator) == 0))
 			snprintf(name, 65, "%.64s",
 				 record_get(list.records[i], "iface.iscsi_ifacename"));
 }

@@ -9,7 +9,7 @@ struct record;
 #define ADM_DEFAULT_IFACE "default"
 
 /** The local settings that distinguish sessions to the same portal. */
-struct adm_way {
+struct adm_binding {
 	char interface[64];  /* name or address of a local interface; "" for any */
 	char initiator[256]; /* "" for the host's name; anything longer is not a valid iSCSI name */
 };
@@ -19,12 +19,12 @@ struct adm_way {
  *
  * Returns 0, or -EINVAL if pathd cannot apply the record's settings.
  */
-int adm_iface_way(const struct record *record, struct adm_way *way, struct fault *fault);
+int adm_iface_binding(const struct record *record, struct adm_binding *binding, struct fault *fault);
 
 /**
  * adm_iface_binding_by_name - the same for the iface record @name; -ENOENT if it does not exist.
  */
-int adm_iface_way_named(const struct adm *adm, const char *name, struct adm_way *way,
+int adm_iface_binding_by_name(const struct adm *adm, const char *name, struct adm_binding *binding,
 			struct fault *fault);
 
 /**
@@ -32,7 +32,7 @@ int adm_iface_way_named(const struct adm *adm, const char *name, struct adm_way 
  *
  * Returns NULL for any other name, or if out of memory.
  */
-struct record *adm_iface_special(const char *name);
+struct record *adm_iface_builtin(const char *name);
 
 /**
  * adm_iface_copy - copy the settings of iface @name into a node record.

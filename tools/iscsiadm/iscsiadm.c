@@ -9,7 +9,7 @@
 #include "adm.h"
 #include "record.h"
 
-enum adm_status adm_complain(const struct adm *adm, enum adm_status status, const char *format, ...)
+enum adm_status adm_error(const struct adm *adm, enum adm_status status, const char *format, ...)
 {
 	va_list arguments;
 
@@ -64,12 +64,12 @@ static enum adm_status run(struct adm *adm)
 	case ADM_IFACE:
 		return adm_iface(adm);
 	case ADM_FIRMWARE:
-		return adm_complain(adm, ADM_NOTHING_FOUND,
+		return adm_error(adm, ADM_NOTHING_FOUND,
 				    "Could not get list of targets from firmware.");
 	case ADM_HOST:
 		break;
 	}
-	return adm_complain(adm, ADM_NOT_SUPPORTED, "host mode: %s",
+	return adm_error(adm, ADM_NOT_SUPPORTED, "host mode: %s",
 			    adm_status_text(ADM_NOT_SUPPORTED));
 }
 
@@ -83,7 +83,7 @@ int adm_main(int argc, char **argv, FILE *out, FILE *errors)
 	enum adm_status status = ADM_NO_MEMORY;
 
 	if (adm_options_parse(argc, argv, &options, &fault) < 0)
-		return adm_complain(&adm, ADM_INVALID, "%s", fault.text);
+		return adm_error(&adm, ADM_INVALID, "%s", fault.text);
 	if (options.version || options.help) {
 		if (options.version)
 			fputs("iscsiadm version " ADM_VERSION "\n", out);
@@ -95,7 +95,7 @@ int adm_main(int argc, char **argv, FILE *out, FILE *errors)
 		fputs("Try `iscsiadm --help' for more information.\n", errors);
 		return ADM_INVALID;
 	}
-	adm.folder = record_folder(root);
+	adm.folder = record_directory(root);
 	if (adm.folder && asprintf(&adm.settings, "%s/etc/iscsi/iscsid.conf", root) >= 0) {
 		status = run(&adm);
 		free(adm.settings);

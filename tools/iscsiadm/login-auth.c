@@ -14,25 +14,25 @@ static const char *value_of(const struct record *record, const char *keys, const
 	return record_get(record, name);
 }
 
-static void give_if(struct json_object *options, const char *member, const char *value)
+static void add_if_set(struct json_object *options, const char *member, const char *value)
 {
 	if (*value)
-		give_text(options, member, value);
+		json_add_text(options, member, value);
 }
 
 /* open-iscsi uses CHAP whenever a secret is set, regardless of authmethod. */
-void adm_auth_give(struct json_object *options, const struct record *record, const char *keys)
+void adm_auth_add(struct json_object *options, const struct record *record, const char *keys)
 {
 	const char *secret = value_of(record, keys, "password");
 	const char *target_secret = value_of(record, keys, "password_in");
 
 	if (!*secret)
 		return;
-	give_text(options, "auth", *target_secret ? "mutual_chap" : "chap");
-	give_if(options, "user", value_of(record, keys, "username"));
-	give_text(options, "secret", secret);
+	json_add_text(options, "auth", *target_secret ? "mutual_chap" : "chap");
+	add_if_set(options, "user", value_of(record, keys, "username"));
+	json_add_text(options, "secret", secret);
 	if (!*target_secret)
 		return;
-	give_if(options, "target_user", value_of(record, keys, "username_in"));
-	give_text(options, "target_secret", target_secret);
+	add_if_set(options, "target_user", value_of(record, keys, "username_in"));
+	json_add_text(options, "target_secret", target_secret);
 }

@@ -9,4 +9,4 @@ struct record;
  * adm_auth_add - add the CHAP credentials of @record to @options, if it has any.
  * @keys: the prefix of .username and the related keys, for example "node.session.auth"
  */
-void adm_auth_give(struct json_object *options, const struct record *record, const char *keys);
+void adm_auth_add(struct json_object *options, const struct record *record, const char *keys);

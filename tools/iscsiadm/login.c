@@ -20,14 +20,14 @@
 
 #define NO_WAIT_MS 1000 /* with -W: long enough for pathd to have read the call */
 #define SETTLE_MS 1500  /* some callers allow 3 s for a login, then wait for the disk themselves */
-#define LOOK_MS 200     /* after that, how often to check for the session */
+#define POLL_MS 200     /* after that, how often to check for the session */
 
-bool adm_login_is_kept(const struct record *node)
+bool adm_login_is_persistent(const struct record *node)
 {
 	return strcmp(record_get(node, "node.startup"), "manual") != 0;
 }
 
-static void give_list(struct json_object *parameters, const char *name, const char *text)
+static void add_one_element_list(struct json_object *parameters, const char *name, const char *text)
 {
 	struct json_object *list = json_object_new_array();
 
@@ -35,18 +35,18 @@ static void give_list(struct json_object *parameters, const char *name, const ch
 	json_object_object_add(parameters, name, list);
 }
 
-static void give_digest(struct json_object *options, const char *member, const char *value)
+static void add_digest(struct json_object *options, const char *member, const char *value)
 {
 	static const struct {
-		const char *said;
+		const char *setting;
 		const char *word;
 	} words[] = { { "CRC32C", "crc32c" },
 		      { "CRC32C,None", "prefer_crc32c" },
 		      { "None,CRC32C", "prefer_none" } };
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		if (strcmp(words[i].said, value) == 0)
-			give_text(options, member, words[i].word);
+		if (strcmp(words[i].setting, value) == 0)
+			json_add_text(options, member, words[i].word);
 }
 
 static struct json_object *options_of(const struct record *node)
@@ -54,75 +54,75 @@ static struct json_object *options_of(const struct record *node)
 	struct json_object *options = json_object_new_object();
 	const int sessions = atoi(record_get(node, "node.session.nr_sessions"));
 
-	adm_auth_give(options, node, "node.session.auth");
-	give_digest(options, "header_digest", record_get(node, "node.conn[0].iscsi.HeaderDigest"));
-	give_digest(options, "data_digest", record_get(node, "node.conn[0].iscsi.DataDigest"));
+	adm_auth_add(options, node, "node.session.auth");
+	add_digest(options, "header_digest", record_get(node, "node.conn[0].iscsi.HeaderDigest"));
+	add_digest(options, "data_digest", record_get(node, "node.conn[0].iscsi.DataDigest"));
 	if (strcmp(record_get(node, "node.session.scan"), "manual") == 0)
-		give_text(options, "scan", "wanted");
+		json_add_text(options, "scan", "wanted");
 	if (sessions > 1)
-		give_number(options, "sessions", sessions);
+		json_add_number(options, "sessions", sessions);
 	return options;
 }
 
 /* Builds the parameters of pathd's Login method from a node record. */
-static int build(const struct record *node, bool only_keep, struct json_object **out,
+static int build_parameters(const struct record *node, bool persist_only, struct json_object **out,
 		 struct fault *fault)
 {
 	struct adm_portal portal;
 	char text[ADM_ADDRESS_SIZE + 16];
 	char whole[ADM_ADDRESS_SIZE + 32];
-	struct adm_way way;
+	struct adm_binding binding;
 
-	if (adm_iface_way(node, &way, fault) < 0)
+	if (adm_iface_binding(node, &binding, fault) < 0)
 		return fault->code;
 	if (adm_node_portal(node, &portal) < 0)
 		return fault_set(fault, -EINVAL, "the record has no address");
 	adm_portal_format(&portal, text);
 	snprintf(whole, sizeof(whole), portal.tag >= 0 ? "%s,%d" : "%s", text, portal.tag);
 	*out = json_object_new_object();
-	give_text(*out, "target", record_get(node, "node.name"));
-	give_list(*out, "portals", whole);
-	give_flag(*out, "unlisted", true);
-	if (*way.interface)
-		give_list(*out, "from", way.interface);
-	give_flag(*out, "persistent", adm_login_is_kept(node));
-	give_flag(*out, "persistent_only", only_keep);
+	json_add_text(*out, "target", record_get(node, "node.name"));
+	add_one_element_list(*out, "portals", whole);
+	json_add_flag(*out, "unlisted", true);
+	if (*binding.interface)
+		add_one_element_list(*out, "from", binding.interface);
+	json_add_flag(*out, "persistent", adm_login_is_persistent(node));
+	json_add_flag(*out, "persistent_only", persist_only);
 	json_object_object_add(*out, "options", options_of(node));
-	give_text(*out, "initiator", way.initiator);
+	json_add_text(*out, "initiator", binding.initiator);
 	return 0;
 }
 
 /* ---- persistent logins ---- */
 
-int adm_login_keep(const struct record *node, struct fault *fault)
+int adm_login_persist(const struct record *node, struct fault *fault)
 {
 	struct json_object *parameters;
 	struct adm_call call;
 
-	if (build(node, true, &parameters, fault) < 0)
+	if (build_parameters(node, true, &parameters, fault) < 0)
 		return fault->code;
 	adm_call_begin(&call, "Login", parameters);
-	adm_call_end(&call, ADM_ASK_MS);
+	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
 	adm_call_free(&call);
 	*fault = call.fault;
 	return fault->code;
 }
 
-int adm_login_forget(const struct record *node, struct fault *fault)
+int adm_login_unpersist(const struct record *node, struct fault *fault)
 {
 	struct json_object *parameters = json_object_new_object();
 	struct adm_portal portal;
 	struct adm_call call;
 	char text[ADM_ADDRESS_SIZE + 16];
-	struct adm_way way;
+	struct adm_binding binding;
 
 	adm_node_portal(node, &portal);
-	give_text(parameters, "target", record_get(node, "node.name"));
-	if (adm_iface_way(node, &way, NULL) == 0)
-		give_text(parameters, "from", way.interface);
-	give_text(parameters, "portal", adm_portal_format(&portal, text));
+	json_add_text(parameters, "target", record_get(node, "node.name"));
+	if (adm_iface_binding(node, &binding, NULL) == 0)
+		json_add_text(parameters, "from", binding.interface);
+	json_add_text(parameters, "portal", adm_portal_format(&portal, text));
 	adm_call_begin(&call, "RemovePersistent", parameters);
-	adm_call_end(&call, ADM_ASK_MS);
+	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
 	adm_call_free(&call);
 	if (call.fault.code != -ENOENT)
 		*fault = call.fault;
@@ -139,8 +139,8 @@ struct attempt {
 	enum adm_status status;
 };
 
-#define WHICH "[iface: %s, target: %s, portal: %s,%u]"
-#define WHICH_OF(attempt)                                                                          \
+#define NODE_FORMAT "[iface: %s, target: %s, portal: %s,%u]"
+#define NODE_ARGS(attempt)                                                                          \
 	record_get((attempt)->node, "iface.iscsi_ifacename"),                                      \
 		record_get((attempt)->node, "node.name"), (attempt)->portal.address,               \
 		(attempt)->portal.port
@@ -152,9 +152,9 @@ static enum adm_status check_plane(const struct adm *adm)
 	struct adm_call call;
 
 	adm_call_begin(&call, "GetVersion", NULL);
-	if (adm_call_end(&call, ADM_ASK_MS) == 0 &&
+	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
 	    strcmp(text_of(call.answer, "plane"), "engine") == 0 && !adm_allows_engine(adm))
-		status = adm_complain(
+		status = adm_error(
 			adm, ADM_NO_DRIVER,
 			"pathd runs without the kernel's iSCSI: a login gives no disk. "
 			"`pathd.engine_logins = Yes` in %s allows it",
@@ -163,26 +163,26 @@ static enum adm_status check_plane(const struct adm *adm)
 	return status;
 }
 
-static void begin(const struct adm *adm, const struct adm_sessions *sessions,
+static void start_login(const struct adm *adm, const struct adm_sessions *sessions,
 		  struct attempt *attempt)
 {
 	const struct record *node = attempt->node;
 	struct json_object *parameters = NULL;
-	struct adm_way way;
+	struct adm_binding binding;
 
 	adm_node_portal(node, &attempt->portal);
-	if (adm_iface_way(node, &way, &attempt->call.fault) == 0 &&
+	if (adm_iface_binding(node, &binding, &attempt->call.fault) == 0 &&
 	    adm_sessions_find(sessions, record_get(node, "node.name"), &attempt->portal,
-			      &way)) {
-		attempt->status = adm_complain(adm, ADM_SESSION_EXISTS,
+			      &binding)) {
+		attempt->status = adm_error(adm, ADM_SESSION_EXISTS,
 					       "%s: 1 session requested, but 1 already present.",
 					       record_get(node, "iface.iscsi_ifacename"));
 		return;
 	}
-	fprintf(adm->out, "Logging in to " WHICH "\n", WHICH_OF(attempt));
+	fprintf(adm->out, "Logging in to " NODE_FORMAT "\n", NODE_ARGS(attempt));
 	attempt->begun = true;
 	if (attempt->call.fault.code == 0 &&
-	    build(node, false, &parameters, &attempt->call.fault) == 0)
+	    build_parameters(node, false, &parameters, &attempt->call.fault) == 0)
 		adm_call_begin(&attempt->call, "Login", parameters);
 }
 
@@ -190,34 +190,34 @@ static void begin(const struct adm *adm, const struct adm_sessions *sessions,
  * Checks the session directly, because pathd replies to Login only when all maps exist, which can
  * take long if the target has many LUNs.
  */
-static bool is_in(const struct attempt *attempt)
+static bool is_logged_in(const struct attempt *attempt)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
 	const struct adm_session_item *item;
 	struct fault fault = { 0 };
-	struct adm_way way;
+	struct adm_binding binding;
 
 	if (adm_sessions_read(&sessions, &fault) < 0 ||
-	    adm_iface_way(attempt->node, &way, NULL) < 0)
+	    adm_iface_binding(attempt->node, &binding, NULL) < 0)
 		return false;
 	item = adm_sessions_find(&sessions, record_get(attempt->node, "node.name"),
-				 &attempt->portal, &way);
+				 &attempt->portal, &binding);
 	return item && number_of(item->json, "nexus") > 0;
 }
 
-static void tell(const struct adm *adm, const struct attempt *attempt)
+static void report_login(const struct adm *adm, const struct attempt *attempt)
 {
 	const enum adm_status status = attempt->status;
 
 	if (status == ADM_DONE) {
-		fprintf(adm->out, "Login to " WHICH " successful.\n", WHICH_OF(attempt));
+		fprintf(adm->out, "Login to " NODE_FORMAT " successful.\n", NODE_ARGS(attempt));
 		return;
 	}
-	adm_complain(adm, status, "Could not login to " WHICH ".", WHICH_OF(attempt));
-	adm_complain(adm, status, "initiator reported error (%d - %s)", status,
+	adm_error(adm, status, "Could not login to " NODE_FORMAT ".", NODE_ARGS(attempt));
+	adm_error(adm, status, "initiator reported error (%d - %s)", status,
 		     adm_status_text(status));
 	if (attempt->call.fault.code < 0)
-		adm_complain(adm, status, "%s", attempt->call.fault.text);
+		adm_error(adm, status, "%s", attempt->call.fault.text);
 }
 
 static int64_t now_ms(void)
@@ -232,7 +232,7 @@ static int64_t now_ms(void)
  * Waits for the reply. Returns true if the login can be reported as successful without it, because
  * the session is logged in or -W was given. All logins started at @begun_ms.
  */
-static bool is_settled(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
+static bool succeeds_before_reply(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
 {
 	const bool no_wait = adm->options->no_wait;
 	const int64_t settled_ms = begun_ms + (no_wait ? NO_WAIT_MS : SETTLE_MS);
@@ -241,15 +241,15 @@ static bool is_settled(const struct adm *adm, struct attempt *attempt, int64_t b
 	do {
 		now = now_ms();
 		if (adm_call_wait(&attempt->call,
-				  now < settled_ms ? (int)(settled_ms - now) : LOOK_MS))
+				  now < settled_ms ? (int)(settled_ms - now) : POLL_MS))
 			return false;
-		if (no_wait || is_in(attempt))
+		if (no_wait || is_logged_in(attempt))
 			return true;
-	} while (now < begun_ms + ADM_WORK_MS);
+	} while (now < begun_ms + ADM_TARGET_TIMEOUT_MS);
 	return false;
 }
 
-static void end(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
+static void finish_login(const struct adm *adm, struct attempt *attempt, int64_t begun_ms)
 {
 	struct adm_call *call = &attempt->call;
 	struct json_object *result;
@@ -257,12 +257,12 @@ static void end(const struct adm *adm, struct attempt *attempt, int64_t begun_ms
 	if (!attempt->begun)
 		return;
 	/* Disconnecting before the reply does not cancel the login; pathd continues with it. */
-	if (is_settled(adm, attempt, begun_ms)) {
-		tell(adm, attempt);
+	if (succeeds_before_reply(adm, attempt, begun_ms)) {
+		report_login(adm, attempt);
 		adm_call_free(call);
 		return;
 	}
-	adm_call_end(call, LOOK_MS);
+	adm_call_end(call, POLL_MS);
 	result = element_of(call->answer, "results", 0);
 	if (member_of(result, "fault"))
 		adm_fault_read(member_of(result, "fault"), &call->fault);
@@ -270,7 +270,7 @@ static void end(const struct adm *adm, struct attempt *attempt, int64_t begun_ms
 		adm_fault_read(member_of(call->answer, "fault"), &call->fault);
 	attempt->status =
 		flag_of(result, "unchanged") ? ADM_SESSION_EXISTS : adm_status_of(&call->fault);
-	tell(adm, attempt);
+	report_login(adm, attempt);
 	adm_call_free(call);
 }
 
@@ -285,19 +285,19 @@ enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, si
 	if (first != ADM_DONE || !attempts)
 		return attempts ? first : ADM_NO_MEMORY;
 	if (adm_sessions_read(&sessions, &fault) < 0)
-		return adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
+		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	prctl(PR_SET_DUMPABLE, 0); /* the JSON library leaves copies of secrets in memory */
 	for (size_t i = 0; i < count; i++) {
 		attempts[i].node = nodes[i];
-		begin(adm, &sessions, &attempts[i]);
+		start_login(adm, &sessions, &attempts[i]);
 	}
 	fflush(adm->out);
 	begun_ms = now_ms();
 	for (size_t i = 0; i < count; i++) {
-		end(adm, &attempts[i], begun_ms);
+		finish_login(adm, &attempts[i], begun_ms);
 		first = first == ADM_DONE ? attempts[i].status : first;
 	}
 	if (first != ADM_DONE)
-		adm_complain(adm, first, "Could not log into all portals");
+		adm_error(adm, first, "Could not log into all portals");
 	return first;
 }

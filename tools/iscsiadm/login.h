@@ -10,14 +10,14 @@ struct record;
 enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, size_t count);
 
 /** adm_login_is_persistent - whether the record's node.startup requests a login at each start. */
-bool adm_login_is_kept(const struct record *node);
+bool adm_login_is_persistent(const struct record *node);
 
 /**
  * adm_login_persist - make pathd log in at each start, with the record's current settings.
  *
  * Returns 0, or a negative errno in @fault.
  */
-int adm_login_keep(const struct record *node, struct fault *fault);
+int adm_login_persist(const struct record *node, struct fault *fault);
 
 /** adm_login_unpersist - remove the persistent login. An existing session stays logged in. */
-int adm_login_forget(const struct record *node, struct fault *fault);
+int adm_login_unpersist(const struct record *node, struct fault *fault);

@@ -23,7 +23,7 @@ int adm_node_portal(const struct record *record, struct adm_portal *out)
 	return out->address[0] ? 0 : -EINVAL;
 }
 
-static bool leaves_by(const struct record *record, const char *interface)
+static bool uses_iface(const struct record *record, const char *interface)
 {
 	return strcmp(record_get(record, "iface.iscsi_ifacename"), interface) == 0;
 }
@@ -31,12 +31,12 @@ static bool leaves_by(const struct record *record, const char *interface)
 static bool has_interface(const struct adm_options *options, const struct record *record)
 {
 	for (size_t i = 0; i < options->interface_count; i++)
-		if (leaves_by(record, options->interfaces[i]))
+		if (uses_iface(record, options->interfaces[i]))
 			return true;
 	return options->interface_count == 0;
 }
 
-static bool is_selected(const struct adm_options *options, const struct adm_portal *wanted,
+static bool is_selected(const struct adm_options *options, const struct adm_portal *pattern,
 			const struct record *record)
 {
 	struct adm_portal portal;
@@ -44,26 +44,26 @@ static bool is_selected(const struct adm_options *options, const struct adm_port
 	return (!options->target ||
 		strcasecmp(options->target, record_get(record, "node.name")) == 0) &&
 	       has_interface(options, record) && adm_node_portal(record, &portal) == 0 &&
-	       (!options->portal || adm_portal_matches(wanted, &portal));
+	       (!options->portal || adm_portal_matches(pattern, &portal));
 }
 
 enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *nodes)
 {
-	struct adm_portal wanted;
+	struct adm_portal pattern;
 	struct fault fault = { 0 };
 	size_t kept = 0;
 	bool any = false;
 
-	if (adm->options->portal && adm_portal_parse(adm->options->portal, &wanted, &fault) < 0)
-		return adm_complain(adm, ADM_INVALID, "%s", fault.text);
+	if (adm->options->portal && adm_portal_parse(adm->options->portal, &pattern, &fault) < 0)
+		return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	for (size_t i = 0; i < nodes->count && !any; i++)
-		any = is_selected(adm->options, &wanted, nodes->records[i]);
+		any = is_selected(adm->options, &pattern, nodes->records[i]);
 	if (adm->options->portal && !any && nodes->count > 0)
-		adm_portal_resolve(&wanted);
+		adm_portal_resolve(&pattern);
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct record *record = nodes->records[i];
 
-		if (is_selected(adm->options, &wanted, record))
+		if (is_selected(adm->options, &pattern, record))
 			nodes->records[kept++] = record;
 		else
 			record_free(record);
@@ -73,13 +73,13 @@ enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *node
 }
 
 /* Compares the target, address and port, but not the tag or the iface. */
-static bool is_at(const struct record *record, const struct adm_node_place *place)
+static bool node_matches(const struct record *record, const struct adm_node_spec *spec)
 {
 	struct adm_portal portal;
 
-	return strcmp(record_get(record, "node.name"), place->target) == 0 &&
-	       adm_node_portal(record, &portal) == 0 && portal.port == place->portal->port &&
-	       adm_portal_matches(place->portal, &portal);
+	return strcmp(record_get(record, "node.name"), spec->target) == 0 &&
+	       adm_node_portal(record, &portal) == 0 && portal.port == spec->portal->port &&
+	       adm_portal_matches(spec->portal, &portal);
 }
 
 /*
@@ -87,40 +87,40 @@ static bool is_at(const struct record *record, const struct adm_node_place *plac
  * tag on the iface of @spec. Returns NULL if there is none.
  */
 static const struct record *find_node(const struct record_list *list,
-				      const struct adm_node_place *place, bool tagged)
+				      const struct adm_node_spec *spec, bool tagged)
 {
 	for (size_t i = 0; i < list->count; i++) {
 		const struct record *record = list->records[i];
 
-		if (is_at(record, place) && (atoi(record_get(record, "node.tpgt")) >= 0) == tagged &&
-		    (tagged || leaves_by(record, place->interface)))
+		if (node_matches(record, spec) && (atoi(record_get(record, "node.tpgt")) >= 0) == tagged &&
+		    (tagged || uses_iface(record, spec->interface)))
 			return record;
 	}
 	return NULL;
 }
 
-bool adm_node_is_kept(const struct adm *adm, const struct adm_node_place *place)
+bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *spec)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 
 	if (record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
 		return false;
 	for (size_t i = 0; i < list.count; i++)
-		if (is_at(list.records[i], place) && leaves_by(list.records[i], place->interface) &&
-		    adm_login_is_kept(list.records[i]))
+		if (node_matches(list.records[i], spec) && uses_iface(list.records[i], spec->interface) &&
+		    adm_login_is_persistent(list.records[i]))
 			return true;
 	return false;
 }
 
 /* If the portal was given without a tag, use the tag of an existing record for it. */
-static int known_tag(const struct adm *adm, const struct adm_node_place *place)
+static int known_tag(const struct adm *adm, const struct adm_node_spec *spec)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 	const struct record *known;
 
-	if (place->portal->tag >= 0 || record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
-		return place->portal->tag;
-	known = find_node(&list, place, true);
+	if (spec->portal->tag >= 0 || record_list_read(adm->folder, RECORD_NODE, &list, NULL) < 0)
+		return spec->portal->tag;
+	known = find_node(&list, spec, true);
 	return known ? atoi(record_get(known, "node.tpgt")) : -1;
 }
 
@@ -132,17 +132,17 @@ static int set_number(struct record *record, const char *key, int number, struct
 	return record_set(record, key, text, fault);
 }
 
-static int fill(const struct adm *adm, const struct adm_node_place *place, struct record *record,
+static int fill(const struct adm *adm, const struct adm_node_spec *spec, struct record *record,
 		struct fault *fault)
 {
-	const struct adm_portal *found = place->found;
+	const struct adm_portal *found = spec->found;
 
 	if (record_read_defaults(record, adm->settings, fault) < 0 ||
-	    adm_iface_copy(adm, place->interface, record, fault) < 0 ||
-	    record_set(record, "node.name", place->target, fault) < 0 ||
-	    record_set(record, "node.conn[0].address", place->portal->address, fault) < 0 ||
-	    set_number(record, "node.conn[0].port", place->portal->port, fault) < 0 ||
-	    set_number(record, "node.tpgt", known_tag(adm, place), fault) < 0)
+	    adm_iface_copy(adm, spec->interface, record, fault) < 0 ||
+	    record_set(record, "node.name", spec->target, fault) < 0 ||
+	    record_set(record, "node.conn[0].address", spec->portal->address, fault) < 0 ||
+	    set_number(record, "node.conn[0].port", spec->portal->port, fault) < 0 ||
+	    set_number(record, "node.tpgt", known_tag(adm, spec), fault) < 0)
 		return fault->code;
 	if (found && (record_set(record, "node.discovery_type", "send_targets", fault) < 0 ||
 		      record_set(record, "node.discovery_address", found->address, fault) < 0 ||
@@ -151,14 +151,14 @@ static int fill(const struct adm *adm, const struct adm_node_place *place, struc
 	return 0;
 }
 
-int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, struct record **out,
+int adm_node_fill(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		  struct fault *fault)
 {
 	cleanup(record_freep) struct record *record = record_new(RECORD_NODE);
 
 	if (!record)
 		return fault_set(fault, -ENOMEM, "no memory for a record");
-	if (fill(adm, place, record, fault) < 0)
+	if (fill(adm, spec, record, fault) < 0)
 		return fault->code;
 	*out = take(record);
 	return 0;
@@ -168,7 +168,7 @@ int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, str
  * A record that was created before the tag was known must be replaced. Otherwise it would remain as
  * a second node, with a second login.
  */
-static int replace_untagged(const struct adm *adm, const struct adm_node_place *place,
+static int replace_untagged(const struct adm *adm, const struct adm_node_spec *spec,
 			    struct record *record, struct fault *fault)
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
@@ -176,19 +176,19 @@ static int replace_untagged(const struct adm *adm, const struct adm_node_place *
 
 	if (record_list_read(adm->folder, RECORD_NODE, &list, fault) < 0)
 		return fault->code;
-	before = find_node(&list, place, false);
-	return before && record_succeed(record, before) < 0 ?
+	before = find_node(&list, spec, false);
+	return before && record_supersede(record, before) < 0 ?
 		       fault_set(fault, -ENOMEM, "no memory for a record") :
 		       0;
 }
 
-int adm_node_make(const struct adm *adm, const struct adm_node_place *place, struct record **out,
+int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		  struct fault *fault)
 {
 	cleanup(record_freep) struct record *record = NULL;
 
-	if (adm_node_fill(adm, place, &record, fault) < 0 ||
-	    replace_untagged(adm, place, record, fault) < 0 ||
+	if (adm_node_fill(adm, spec, &record, fault) < 0 ||
+	    replace_untagged(adm, spec, record, fault) < 0 ||
 	    record_save(adm->folder, record, fault) < 0)
 		return fault->code;
 	*out = take(record);
@@ -198,11 +198,11 @@ int adm_node_make(const struct adm *adm, const struct adm_node_place *place, str
 static bool is_used(const struct adm_sessions *sessions, const struct record *record)
 {
 	struct adm_portal portal;
-	struct adm_way way;
+	struct adm_binding binding;
 
 	return adm_node_portal(record, &portal) == 0 &&
-	       adm_iface_way(record, &way, NULL) == 0 &&
-	       adm_sessions_find(sessions, record_get(record, "node.name"), &portal, &way);
+	       adm_iface_binding(record, &binding, NULL) == 0 &&
+	       adm_sessions_find(sessions, record_get(record, "node.name"), &portal, &binding);
 }
 
 bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes)
@@ -213,9 +213,9 @@ bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record
 	return false;
 }
 
-static int forget(const struct adm *adm, const struct record *record, struct fault *fault)
+static int delete_record(const struct adm *adm, const struct record *record, struct fault *fault)
 {
-	if (adm_login_is_kept(record) && adm_login_forget(record, fault) < 0)
+	if (adm_login_is_persistent(record) && adm_login_unpersist(record, fault) < 0)
 		return fault->code;
 	return record_delete(adm->folder, record, fault);
 }
@@ -226,7 +226,7 @@ static enum adm_status delete_one(const struct adm *adm, const struct adm_sessio
 	struct fault fault = { 0 };
 
 	if (is_used(sessions, record))
-		return adm_complain(adm, ADM_SESSION_EXISTS,
+		return adm_error(adm, ADM_SESSION_EXISTS,
 				    "This command will remove the record [iface: %s, target: %s, "
 				    "portal: %s,%s], but a session is using it. Logout session "
 				    "then rerun command to remove record.",
@@ -234,8 +234,8 @@ static enum adm_status delete_one(const struct adm *adm, const struct adm_sessio
 				    record_get(record, "node.name"),
 				    record_get(record, "node.conn[0].address"),
 				    record_get(record, "node.conn[0].port"));
-	if (forget(adm, record, &fault) < 0 && fault.code != -ENOENT)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+	if (delete_record(adm, record, &fault) < 0 && fault.code != -ENOENT)
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	return ADM_DONE;
 }
 
@@ -246,19 +246,19 @@ enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list
 	struct fault fault = { 0 };
 
 	if (adm_sessions_read(&sessions, &fault) < 0)
-		return adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
+		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	for (size_t i = 0; i < nodes->count; i++) {
 		const enum adm_status status = delete_one(adm, &sessions, nodes->records[i]);
 
 		first = first == ADM_DONE ? status : first;
 	}
 	if (first != ADM_DONE)
-		adm_complain(adm, first, "Could not execute operation on all records: %s",
+		adm_error(adm, first, "Could not execute operation on all records: %s",
 			     adm_status_text(first));
 	return first;
 }
 
-void adm_nodes_forget(const struct adm *adm, const struct record_list *nodes)
+void adm_nodes_delete_unused(const struct adm *adm, const struct record_list *nodes)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
 	struct fault fault = { 0 };
@@ -267,7 +267,7 @@ void adm_nodes_forget(const struct adm *adm, const struct record_list *nodes)
 		return;
 	for (size_t i = 0; i < nodes->count; i++)
 		if (!is_used(&sessions, nodes->records[i]))
-			forget(adm, nodes->records[i], &fault);
+			delete_record(adm, nodes->records[i], &fault);
 }
 
 /* ---- printing ---- */

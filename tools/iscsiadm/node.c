@@ -13,73 +13,73 @@
 
 static enum adm_status no_records(const struct adm *adm)
 {
-	return adm_complain(adm, ADM_NOTHING_FOUND, "No records found");
+	return adm_error(adm, ADM_NOTHING_FOUND, "No records found");
 }
 
-static enum adm_status complain_of_all(const struct adm *adm, enum adm_status status)
+static enum adm_status report_failure(const struct adm *adm, enum adm_status status)
 {
-	return adm_complain(adm, status, "Could not execute operation on all records: %s",
+	return adm_error(adm, status, "Could not execute operation on all records: %s",
 			    adm_status_text(status));
 }
 
 /* ---- records ---- */
 
-static enum adm_status follow_startup(const struct adm *adm, const struct record *node,
-				      bool was_kept)
+static enum adm_status sync_persistent_login(const struct adm *adm, const struct record *node,
+				      bool was_persistent)
 {
 	struct fault fault = { 0 };
 
-	if (adm_login_is_kept(node))
-		adm_login_keep(node, &fault);
-	else if (was_kept)
-		adm_login_forget(node, &fault);
+	if (adm_login_is_persistent(node))
+		adm_login_persist(node, &fault);
+	else if (was_persistent)
+		adm_login_unpersist(node, &fault);
 	return fault.code == 0 ? ADM_DONE :
-				 adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
+				 adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 }
 
-static enum adm_status make(const struct adm *adm)
+static enum adm_status create_node(const struct adm *adm)
 {
 	const struct adm_options *options = adm->options;
 	cleanup(record_freep) struct record *record = NULL;
 	struct adm_portal portal;
-	const struct adm_node_place place = {
+	const struct adm_node_spec spec = {
 		.target = options->target,
 		.portal = &portal,
 		.interface =
 			options->interface_count > 0 ? options->interfaces[0] : ADM_DEFAULT_IFACE,
 	};
 	struct fault fault = { 0 };
-	bool was_kept;
+	bool was_persistent;
 
 	if (!options->target || !options->portal)
-		return adm_complain(adm, ADM_INVALID,
+		return adm_error(adm, ADM_INVALID,
 				    "Error while adding record: it needs a target and a portal");
 	if (adm_portal_parse(options->portal, &portal, &fault) < 0)
-		return adm_complain(adm, ADM_INVALID, "%s", fault.text);
+		return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	/* The new record replaces any old one, so pathd must not keep the old persistent login. */
-	was_kept = adm_node_is_kept(adm, &place);
-	if (adm_node_make(adm, &place, &record, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+	was_persistent = adm_node_is_persistent(adm, &spec);
+	if (adm_node_create(adm, &spec, &record, &fault) < 0)
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	fprintf(adm->out,
 		"New iSCSI node [tcp:[hw=%s,ip=%s,net_if=%s,iscsi_if=%s] %s,%s,%s %s] added\n",
 		record_get(record, "iface.hwaddress"), record_get(record, "iface.ipaddress"),
-		record_get(record, "iface.net_ifacename"), place.interface, portal.address,
+		record_get(record, "iface.net_ifacename"), spec.interface, portal.address,
 		record_get(record, "node.conn[0].port"), record_get(record, "node.tpgt"),
 		options->target);
-	return follow_startup(adm, record, was_kept);
+	return sync_persistent_login(adm, record, was_persistent);
 }
 
 static enum adm_status update_one(const struct adm *adm, struct record *node)
 {
-	const bool was_kept = adm_login_is_kept(node);
+	const bool was_persistent = adm_login_is_persistent(node);
 	struct fault fault = { 0 };
 	enum adm_status status = adm_record_update(adm, node);
 
 	if (status != ADM_DONE)
 		return status;
 	if (record_save(adm->folder, node, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
-	return follow_startup(adm, node, was_kept);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
+	return sync_persistent_login(adm, node, was_persistent);
 }
 
 static enum adm_status update(const struct adm *adm, const struct record_list *nodes)
@@ -88,14 +88,14 @@ static enum adm_status update(const struct adm *adm, const struct record_list *n
 	enum adm_status first = ADM_DONE;
 
 	if (options->setting_count == 0 || !options->settings[options->setting_count - 1].value)
-		return adm_complain(adm, ADM_INVALID, "update requires name and value");
+		return adm_error(adm, ADM_INVALID, "update requires name and value");
 	/* A value that is invalid for one record is invalid for all, so stop at the first. */
 	for (size_t i = 0; i < nodes->count && first != ADM_INVALID; i++) {
 		const enum adm_status status = update_one(adm, nodes->records[i]);
 
 		first = first == ADM_DONE ? status : first;
 	}
-	return first == ADM_DONE ? ADM_DONE : complain_of_all(adm, first);
+	return first == ADM_DONE ? ADM_DONE : report_failure(adm, first);
 }
 
 static enum adm_status show(const struct adm *adm, const struct record_list *nodes)
@@ -106,7 +106,7 @@ static enum adm_status show(const struct adm *adm, const struct record_list *nod
 	struct adm_tree tree = { 0 };
 
 	if (options->print > 1)
-		return adm_complain(adm, ADM_INVALID, "Invalid info level %d. Try 0 or 1.",
+		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 or 1.",
 				    options->print);
 	for (size_t i = 0; i < nodes->count; i++) {
 		const struct record *node = nodes->records[i];
@@ -126,7 +126,7 @@ static enum adm_status show(const struct adm *adm, const struct record_list *nod
 
 /* ---- sessions ---- */
 
-static enum adm_status use_sessions(struct adm *adm)
+static enum adm_status run_on_sessions(struct adm *adm)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
 	const enum adm_status status = adm_sessions_select(adm, &sessions);
@@ -138,13 +138,13 @@ static enum adm_status use_sessions(struct adm *adm)
 	if (adm->options->rescan)
 		return adm_sessions_rescan(adm, &sessions);
 	if (sessions.count == 0)
-		return adm_complain(adm, ADM_NOTHING_FOUND, "No session found.");
+		return adm_error(adm, ADM_NOTHING_FOUND, "No session found.");
 	adm_sessions_print_stats(adm, &sessions);
 	return ADM_DONE;
 }
 
 /* "all" excludes "onboot" nodes, because the running system may depend on them. */
-static bool starts_as(const struct record *node, const char *startup)
+static bool matches_startup(const struct record *node, const char *startup)
 {
 	const char *own = record_get(node, "node.startup");
 
@@ -157,14 +157,14 @@ static bool is_startup(const char *text)
 	       strcmp(text, "automatic") == 0 || strcmp(text, "onboot") == 0;
 }
 
-static void keep_startup(struct record_list *nodes, const char *startup)
+static void filter_by_startup(struct record_list *nodes, const char *startup)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < nodes->count; i++) {
 		struct record *node = nodes->records[i];
 
-		if (starts_as(node, startup))
+		if (matches_startup(node, startup))
 			nodes->records[kept++] = node;
 		else
 			record_free(node);
@@ -180,7 +180,7 @@ static enum adm_status log_out_all(const struct adm *adm, const struct record_li
 	size_t kept = 0;
 
 	if (adm_sessions_read(&sessions, &fault) < 0)
-		return adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
+		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	for (size_t i = 0; i < sessions.count; i++) {
 		const struct adm_sessions one = { .items = &sessions.items[i], .count = 1 };
 
@@ -191,15 +191,15 @@ static enum adm_status log_out_all(const struct adm *adm, const struct record_li
 	return adm_sessions_log_out(adm, &sessions);
 }
 
-static enum adm_status use_all(const struct adm *adm, struct record_list *nodes)
+static enum adm_status login_or_logout_all(const struct adm *adm, struct record_list *nodes)
 {
 	const char *in = adm->options->login_all;
 	const char *startup = in ? in : adm->options->logout_all;
 
 	if (!is_startup(startup))
-		return adm_complain(adm, ADM_INVALID, "Invalid %s option %s.",
+		return adm_error(adm, ADM_INVALID, "Invalid %s option %s.",
 				    in ? "loginall" : "logoutall", startup);
-	keep_startup(nodes, startup);
+	filter_by_startup(nodes, startup);
 	if (!in)
 		return log_out_all(adm, nodes);
 	return nodes->count > 0 ? adm_login(adm, nodes->records, nodes->count) : no_records(adm);
@@ -207,10 +207,10 @@ static enum adm_status use_all(const struct adm *adm, struct record_list *nodes)
 
 /* ---- dispatch ---- */
 
-static enum adm_status use_records(const struct adm *adm, struct record_list *nodes)
+static enum adm_status run_on_records(const struct adm *adm, struct record_list *nodes)
 {
 	if (adm->options->login_all || adm->options->logout_all)
-		return use_all(adm, nodes);
+		return login_or_logout_all(adm, nodes);
 	if (nodes->count == 0)
 		return no_records(adm);
 	if (adm->options->login)
@@ -231,16 +231,16 @@ enum adm_status adm_node(struct adm *adm)
 	enum adm_status status;
 
 	if (adm->options->logout || adm->options->rescan || adm->options->stats)
-		return use_sessions(adm);
+		return run_on_sessions(adm);
 	if (changes) {
 		lock = record_lock(adm->folder, &fault);
 		if (lock < 0)
-			return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+			return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	}
 	if (changes & ADM_NEW)
-		return make(adm);
+		return create_node(adm);
 	if (record_list_read(adm->folder, RECORD_NODE, &nodes, &fault) < 0)
-		return adm_complain(adm, ADM_NO_RECORD, "%s", fault.text);
+		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	status = adm_nodes_select(adm, &nodes);
-	return status == ADM_DONE ? use_records(adm, &nodes) : status;
+	return status == ADM_DONE ? run_on_records(adm, &nodes) : status;
 }

@@ -15,7 +15,7 @@ int adm_node_portal(const struct record *record, struct adm_portal *out);
 enum adm_status adm_nodes_select(const struct adm *adm, struct record_list *nodes);
 
 /** The values that identify a new node. */
-struct adm_node_place {
+struct adm_node_spec {
 	const char *target;
 	const struct adm_portal *portal;
 	const char *interface;          /* name of the iface record */
@@ -27,15 +27,15 @@ struct adm_node_place {
  *
  * Returns 0 and sets *out, or -ENOENT (no such iface), -EINVAL or -ENOMEM.
  */
-int adm_node_fill(const struct adm *adm, const struct adm_node_place *place, struct record **out,
+int adm_node_fill(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		  struct fault *fault);
 
 /** adm_node_create - like adm_node_fill(), but also save the record, replacing an existing one. */
-int adm_node_make(const struct adm *adm, const struct adm_node_place *place, struct record **out,
+int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		  struct fault *fault);
 
 /** adm_node_is_persistent - whether a record for @spec, with any tag, has a persistent login. */
-bool adm_node_is_kept(const struct adm *adm, const struct adm_node_place *place);
+bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *spec);
 
 /** adm_nodes_are_used - whether any of @sessions belongs to one of @nodes. */
 bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record_list *nodes);
@@ -46,7 +46,7 @@ bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record
 enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list *nodes);
 
 /** adm_nodes_delete_unused - the same, but print nothing and skip nodes that have a session. */
-void adm_nodes_forget(const struct adm *adm, const struct record_list *nodes);
+void adm_nodes_delete_unused(const struct adm *adm, const struct record_list *nodes);
 
 /**
  * The target and portal that adm_tree_print() printed last, so that consecutive nodes share these

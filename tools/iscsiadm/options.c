@@ -194,7 +194,7 @@ static int read_option(int letter, const char *text, struct adm_options *out, st
  * Rejects options that the mode does not accept. Callers use this error to detect support for an
  * option.
  */
-static int judge(const char *given, const struct adm_options *out, struct fault *fault)
+static int validate(const char *given, const struct adm_options *out, struct fault *fault)
 {
 	const char *letters = out->has_mode ? modes[out->mode].letters : NULL;
 
@@ -234,5 +234,5 @@ int adm_options_parse(int argc, char **argv, struct adm_options *out, struct fau
 		if (read_option(letter, optarg, out, fault) < 0)
 			return -EINVAL;
 	}
-	return judge(given, out, fault);
+	return validate(given, out, fault);
 }

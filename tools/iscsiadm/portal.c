@@ -17,13 +17,13 @@ static void normalise(char address[ADM_ADDRESS_SIZE])
 		inet_ntop(AF_INET6, &bytes, address, ADM_ADDRESS_SIZE);
 }
 
-static bool read_number(const char *text, long least, long most, long *out)
+static bool read_number(const char *text, long min, long max, long *out)
 {
 	char *end;
 
 	errno = 0;
 	*out = strtol(text, &end, 10);
-	return errno == 0 && end != text && *end == '\0' && *out >= least && *out <= most;
+	return errno == 0 && end != text && *end == '\0' && *out >= min && *out <= max;
 }
 
 /* Removes the port and any brackets from @host. Returns the port, or NULL if there is none. */
@@ -103,14 +103,14 @@ static bool is_same_address(const char *a, const char *b)
 		memcmp(&first, &second, sizeof(first)) == 0);
 }
 
-bool adm_portal_matches(const struct adm_portal *wanted, const struct adm_portal *portal)
+bool adm_portal_matches(const struct adm_portal *pattern, const struct adm_portal *portal)
 {
-	if (wanted->has_port && wanted->port != portal->port)
+	if (pattern->has_port && pattern->port != portal->port)
 		return false;
-	for (size_t i = 0; i < ADM_ADDRESSES_MAX && wanted->others[i][0]; i++)
-		if (strcmp(wanted->others[i], portal->address) == 0)
+	for (size_t i = 0; i < ADM_ADDRESSES_MAX && pattern->others[i][0]; i++)
+		if (strcmp(pattern->others[i], portal->address) == 0)
 			return true;
-	return is_same_address(wanted->address, portal->address);
+	return is_same_address(pattern->address, portal->address);
 }
 
 char *adm_portal_format(const struct adm_portal *portal, char text[ADM_ADDRESS_SIZE + 16])

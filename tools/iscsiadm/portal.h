@@ -30,7 +30,7 @@ int adm_portal_parse(const char *text, struct adm_portal *out, struct fault *fau
 void adm_portal_resolve(struct adm_portal *portal);
 
 /** adm_portal_matches - whether @portal matches @pattern. The tag is ignored. */
-bool adm_portal_matches(const struct adm_portal *wanted, const struct adm_portal *portal);
+bool adm_portal_matches(const struct adm_portal *pattern, const struct adm_portal *portal);
 
 /** adm_portal_format - format ADDRESS:PORT, with brackets around IPv6. Returns @text. */
 char *adm_portal_format(const struct adm_portal *portal, char text[ADM_ADDRESS_SIZE + 16]);

@@ -15,7 +15,7 @@
 static const struct {
 	const char *key;
 	const char *values[4];
-} words[] = {
+} allowed_values[] = {
 	{ "node.startup", { "manual", "automatic", "onboot" } },
 	{ "node.conn[0].startup", { "manual", "automatic", "onboot" } },
 	{ "node.session.scan", { "manual", "auto" } },
@@ -23,13 +23,13 @@ static const struct {
 	{ "discovery.sendtargets.auth.authmethod", { "None", "CHAP" } },
 };
 
-static bool allows(const char *key, const char *value)
+static bool is_allowed_value(const char *key, const char *value)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-		if (strcmp(words[i].key, key) != 0)
+	for (size_t i = 0; i < ARRAY_SIZE(allowed_values); i++) {
+		if (strcmp(allowed_values[i].key, key) != 0)
 			continue;
-		for (size_t j = 0; j < ARRAY_SIZE(words[i].values) && words[i].values[j]; j++)
-			if (strcmp(words[i].values[j], value) == 0)
+		for (size_t j = 0; j < ARRAY_SIZE(allowed_values[i].values) && allowed_values[i].values[j]; j++)
+			if (strcmp(allowed_values[i].values[j], value) == 0)
 				return true;
 		return false;
 	}
@@ -40,7 +40,7 @@ static bool allows(const char *key, const char *value)
  * Changing one of these keys would turn the record into a different one, while pathd would keep the
  * persistent login of the old one.
  */
-static bool names_record(const char *key)
+static bool is_identifying_key(const char *key)
 {
 	static const char *const keys[] = { "node.name", "node.conn[0].address", "node.conn[0].port",
 					    "iface.iscsi_ifacename" };
@@ -68,19 +68,19 @@ enum adm_status adm_record_update(const struct adm *adm, struct record *record)
 		const struct adm_setting *setting = &adm->options->settings[i];
 		struct fault fault = { 0 };
 
-		if (!record_knows(record_kind(record), setting->name))
-			return adm_complain(adm, ADM_INVALID,
+		if (!record_is_valid_key(record_kind(record), setting->name))
+			return adm_error(adm, ADM_INVALID,
 					    "Cannot modify %s. Invalid param name.", setting->name);
-		if (names_record(setting->name))
-			return adm_complain(adm, ADM_INVALID,
+		if (is_identifying_key(setting->name))
+			return adm_error(adm, ADM_INVALID,
 					    "Cannot modify %s. It is used to look up the record and cannot be changed.",
 					    setting->name);
-		if (!allows(setting->name, setting->value))
-			return adm_complain(adm, ADM_INVALID,
+		if (!is_allowed_value(setting->name, setting->value))
+			return adm_error(adm, ADM_INVALID,
 					    "unknown value format '%s' for parameter name '%s'",
 					    setting->value, setting->name);
 		if (record_set(record, setting->name, setting->value, &fault) < 0)
-			return adm_complain(adm, ADM_INVALID, "%s", fault.text);
+			return adm_error(adm, ADM_INVALID, "%s", fault.text);
 	}
 	return ADM_DONE;
 }

@@ -17,7 +17,7 @@
  * Hides sessions that are logging out or have never been logged in, not even before this daemon
  * started. A caller that saw such a session would skip its login.
  */
-static bool is_session(struct json_object *session)
+static bool is_visible_session(struct json_object *session)
 {
 	return strcmp(text_of(session, "transport"), "iscsi") == 0 &&
 	       strcmp(text_of(session, "state"), "logging_out") != 0 &&
@@ -33,7 +33,7 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json)
 		.sid = number_of(json, has(json, "sid") ? "sid" : "id"),
 		.target = text_of(json, has(json, "spelling") ? "spelling" : "target"),
 	};
-	if (!is_session(json) || adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
+	if (!is_visible_session(json) || adm_portal_parse(text_of(json, "portal"), &item->portal, NULL) < 0)
 		return;
 	item->portal.tag = (int)number_of(json, "tag");
 	sessions->count++;
@@ -55,7 +55,7 @@ int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
 
 	*out = (struct adm_sessions){ 0 };
 	adm_call_begin(&call, "ListSessions", NULL);
-	adm_call_end(&call, ADM_ASK_MS);
+	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
 	if (call.fault.cause == CAUSE_NO_DAEMON && !kernel_has_sessions())
 		return 0;
 	if (call.fault.code < 0) {
@@ -92,7 +92,7 @@ static int64_t read_sid(const char *text)
 struct selection {
 	const char *target; /* NULL matches all, here and in the next two members */
 	const struct adm_portal *portal;
-	const struct adm_way *way;
+	const struct adm_binding *binding;
 	int64_t sid; /* -1 matches all */
 };
 
@@ -100,19 +100,19 @@ struct selection {
  * Compares a named initiator with the session's actual name, because a session adopted from iscsid
  * has its name without "own_initiator" being set.
  */
-static bool goes_by(const struct adm_session_item *item, const struct adm_way *way)
+static bool matches_binding(const struct adm_session_item *item, const struct adm_binding *binding)
 {
-	const char *member = *way->initiator ? "initiator" : "own_initiator";
+	const char *member = *binding->initiator ? "initiator" : "own_initiator";
 
-	return strcmp(way->interface, text_of(item->json, "from")) == 0 &&
-	       strcasecmp(way->initiator, text_of(item->json, member)) == 0;
+	return strcmp(binding->interface, text_of(item->json, "from")) == 0 &&
+	       strcasecmp(binding->initiator, text_of(item->json, member)) == 0;
 }
 
 static bool is_selected(const struct adm_session_item *item, const struct selection *selection)
 {
 	return (!selection->target || strcasecmp(selection->target, item->target) == 0) &&
 	       (!selection->portal || adm_portal_matches(selection->portal, &item->portal)) &&
-	       (!selection->way || goes_by(item, selection->way)) &&
+	       (!selection->binding || matches_binding(item, selection->binding)) &&
 	       (selection->sid < 0 || selection->sid == item->sid);
 }
 
@@ -122,27 +122,27 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 	struct selection selection = { .target = options->target, .sid = -1 };
 	struct adm_portal portal;
 	struct fault fault = { 0 };
-	struct adm_way way;
+	struct adm_binding binding;
 	size_t kept = 0;
 	bool any = false;
 
 	if (adm_sessions_read(sessions, &fault) < 0)
-		return adm_complain(adm, adm_status_of(&fault), "%s", fault.text);
+		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	if (options->session) {
 		selection.sid = read_sid(options->session);
 		if (selection.sid < 0)
-			return adm_complain(adm, ADM_FAILED, "%s is an invalid session ID or path",
+			return adm_error(adm, ADM_FAILED, "%s is an invalid session ID or path",
 					    options->session);
 	}
 	if (options->portal) {
 		if (adm_portal_parse(options->portal, &portal, &fault) < 0)
-			return adm_complain(adm, ADM_INVALID, "%s", fault.text);
+			return adm_error(adm, ADM_INVALID, "%s", fault.text);
 		selection.portal = &portal;
 	}
 	if (options->interface_count > 0) {
-		if (adm_iface_way_named(adm, options->interfaces[0], &way, &fault) < 0)
-			return adm_complain(adm, ADM_INVALID, "%s", fault.text);
-		selection.way = &way;
+		if (adm_iface_binding_by_name(adm, options->interfaces[0], &binding, &fault) < 0)
+			return adm_error(adm, ADM_INVALID, "%s", fault.text);
+		selection.binding = &binding;
 	}
 	for (size_t i = 0; i < sessions->count && !any; i++)
 		any = is_selected(&sessions->items[i], &selection);
@@ -153,7 +153,7 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 			sessions->items[kept++] = sessions->items[i];
 	sessions->count = kept;
 	if (selection.sid >= 0 && kept == 0)
-		return adm_complain(adm, ADM_NO_SUCH_SESSION,
+		return adm_error(adm, ADM_NO_SUCH_SESSION,
 				    "Could not get session info for sid %s", options->session);
 	return ADM_DONE;
 }
@@ -161,10 +161,10 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 const struct adm_session_item *adm_sessions_find(const struct adm_sessions *sessions,
 						 const char *target,
 						 const struct adm_portal *portal,
-						 const struct adm_way *way)
+						 const struct adm_binding *binding)
 {
 	const struct selection selection = {
-		.target = target, .portal = portal, .way = way, .sid = -1
+		.target = target, .portal = portal, .binding = binding, .sid = -1
 	};
 
 	for (size_t i = 0; i < sessions->count; i++)

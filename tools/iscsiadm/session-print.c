@@ -57,7 +57,7 @@ static void print_local(FILE *out, const char *local)
 static void print_interface(const struct adm *adm, const struct adm_session_item *item)
 {
 	const char *from = text_of(item->json, "from");
-	const bool in = strcmp(text_of(item->json, "state"), "up") == 0 ||
+	const bool logged_in = strcmp(text_of(item->json, "state"), "up") == 0 ||
 			strcmp(text_of(item->json, "state"), "probing") == 0;
 	char name[65];
 	FILE *out = adm->out;
@@ -71,9 +71,9 @@ static void print_interface(const struct adm *adm, const struct adm_session_item
 	print_line(out, "Iface HWaddress", "default");
 	print_line(out, "Iface Netdev", *from ? from : "default");
 	fprintf(out, "\t\tSID: %lld\n", (long long)item->sid);
-	print_line(out, "iSCSI Connection State", in ? "LOGGED IN" : "TRANSPORT WAIT");
-	print_line(out, "iSCSI Session State", in ? "LOGGED_IN" : "FAILED");
-	print_line(out, "Internal iscsid Session State", in ? "NO CHANGE" : "REOPEN");
+	print_line(out, "iSCSI Connection State", logged_in ? "LOGGED IN" : "TRANSPORT WAIT");
+	print_line(out, "iSCSI Session State", logged_in ? "LOGGED_IN" : "FAILED");
+	print_line(out, "Internal iscsid Session State", logged_in ? "NO CHANGE" : "REOPEN");
 }
 
 static void print_chap(const struct adm *adm, const struct adm_session_item *item)
@@ -96,7 +96,7 @@ static void print_timeouts(FILE *out)
 	print_line(out, "Abort Timeout", "15");
 }
 
-static void print_agreed(FILE *out, struct json_object *agreed)
+static void print_negotiated(FILE *out, struct json_object *agreed)
 {
 	static const struct {
 		const char *title;
@@ -160,7 +160,7 @@ static void print_session(const struct adm *adm, const struct adm_session_item *
 	if (level >= 2) {
 		print_timeouts(adm->out);
 		print_chap(adm, item);
-		print_agreed(adm->out, member_of(item->json, "agreed"));
+		print_negotiated(adm->out, member_of(item->json, "agreed"));
 	}
 	if (level >= 3)
 		print_disks(adm->out, item, paths);
@@ -173,11 +173,11 @@ enum adm_status adm_sessions_print_tree(const struct adm *adm, const struct adm_
 	const char *target = "";
 
 	if (level < 1 || level > 3)
-		return adm_complain(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 3.", level);
+		return adm_error(adm, ADM_INVALID, "Invalid info level %d. Try 0 - 3.", level);
 	if (level == 3) {
 		adm_call_begin(&call, "ListPaths", NULL);
-		if (adm_call_end(&call, ADM_ASK_MS) < 0)
-			return adm_complain(adm, adm_status_of(&call.fault), "%s", call.fault.text);
+		if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) < 0)
+			return adm_error(adm, adm_status_of(&call.fault), "%s", call.fault.text);
 		fputs("iSCSI Transport Class version 2.0-870\nversion " ADM_VERSION "\n", adm->out);
 	}
 	for (size_t i = 0; i < sessions->count; i++) {

@@ -13,16 +13,16 @@
 #include "json.h"
 #include "session.h"
 
-#define WHICH "[sid: %lld, target: %s, portal: %s,%u]"
-#define WHICH_OF(item)                                                                             \
+#define SESSION_FORMAT "[sid: %lld, target: %s, portal: %s,%u]"
+#define SESSION_ARGS(item)                                                                             \
 	(long long)(item)->sid, (item)->target, (item)->portal.address, (item)->portal.port
 
 /* Waits for a call that concerns one session, and returns its single result. */
-static int end_one(struct adm_call *call)
+static int finish_call(struct adm_call *call)
 {
 	struct json_object *failure;
 
-	if (adm_call_end(call, ADM_WORK_MS) < 0)
+	if (adm_call_end(call, ADM_TARGET_TIMEOUT_MS) < 0)
 		return call->fault.code;
 	failure = member_of(element_of(call->answer, "results", 0), "fault");
 	if (!failure)
@@ -34,14 +34,14 @@ static int end_one(struct adm_call *call)
  * Starts the calls for all sessions concurrently, because callers have short timeouts. Returns NULL
  * if out of memory.
  */
-static struct adm_call *begin_all(const struct adm_sessions *sessions, const char *method)
+static struct adm_call *start_calls(const struct adm_sessions *sessions, const char *method)
 {
 	struct adm_call *calls = calloc(sessions->count + 1, sizeof(*calls));
 
 	for (size_t i = 0; calls && i < sessions->count; i++) {
 		struct json_object *parameters = json_object_new_object();
 
-		give_number(parameters, "session", number_of(sessions->items[i].json, "id"));
+		json_add_number(parameters, "session", number_of(sessions->items[i].json, "id"));
 		adm_call_begin(&calls[i], method, parameters);
 	}
 	return calls;
@@ -53,40 +53,40 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 	enum adm_status first = ADM_DONE;
 
 	if (sessions->count == 0)
-		return adm_complain(adm, ADM_NOTHING_FOUND, "No matching sessions found");
+		return adm_error(adm, ADM_NOTHING_FOUND, "No matching sessions found");
 	for (size_t i = 0; i < sessions->count; i++)
-		fprintf(adm->out, "Logging out of session " WHICH "\n",
-			WHICH_OF(&sessions->items[i]));
+		fprintf(adm->out, "Logging out of session " SESSION_FORMAT "\n",
+			SESSION_ARGS(&sessions->items[i]));
 	fflush(adm->out);
-	calls = begin_all(sessions, "Logout");
+	calls = start_calls(sessions, "Logout");
 	for (size_t i = 0; calls && i < sessions->count; i++) {
 		const struct adm_session_item *item = &sessions->items[i];
 		enum adm_status status;
 
-		end_one(&calls[i]);
+		finish_call(&calls[i]);
 		status = adm_status_of(&calls[i].fault);
 		if (status == ADM_NOTHING_FOUND) /* already gone, which is the desired result */
 			status = ADM_DONE;
 		if (status == ADM_DONE) {
-			fprintf(adm->out, "Logout of " WHICH " successful.\n", WHICH_OF(item));
+			fprintf(adm->out, "Logout of " SESSION_FORMAT " successful.\n", SESSION_ARGS(item));
 		} else {
-			adm_complain(adm, status, "Could not logout of " WHICH ".", WHICH_OF(item));
-			adm_complain(adm, status, "initiator reported error (%d - %s)", status,
+			adm_error(adm, status, "Could not logout of " SESSION_FORMAT ".", SESSION_ARGS(item));
+			adm_error(adm, status, "initiator reported error (%d - %s)", status,
 				     adm_status_text(status));
-			adm_complain(adm, status, "%s", calls[i].fault.text);
+			adm_error(adm, status, "%s", calls[i].fault.text);
 		}
 		first = first == ADM_DONE ? status : first;
 		adm_call_free(&calls[i]);
 	}
 	if (first != ADM_DONE)
-		adm_complain(adm, first, "Could not logout of all requested sessions");
+		adm_error(adm, first, "Could not logout of all requested sessions");
 	return calls ? first : ADM_NO_MEMORY;
 }
 
 /*
  * With node.session.scan = manual, pathd attaches only the LUNs that were explicitly scanned for.
  */
-static bool has_wanted_only(struct json_object *session)
+static bool has_manual_scan(struct json_object *session)
 {
 	for (size_t i = 0; i < length_of(session, "options"); i++) {
 		struct json_object *option = element_of(session, "options", i);
@@ -104,7 +104,7 @@ static const char *sysfs(void)
 	return other ? other : "/sys";
 }
 
-static void tell_kernel(const char *path, const char *text)
+static void write_sysfs(const char *path, const char *text)
 {
 	cleanup(fclosep) FILE *file = fopen(path, "we");
 
@@ -121,10 +121,10 @@ static void scan_host(const struct adm_session_item *item)
 	const char *host = text_of(item->json, "device");
 	char path[PATH_MAX];
 
-	if (!*host || number_of(item->json, "nexus") == 0 || !has_wanted_only(item->json))
+	if (!*host || number_of(item->json, "nexus") == 0 || !has_manual_scan(item->json))
 		return;
 	snprintf(path, sizeof(path), "%s/class/scsi_host/%s/scan", sysfs(), host);
-	tell_kernel(path, "- - -\n");
+	write_sysfs(path, "- - -\n");
 }
 
 /*
@@ -141,7 +141,7 @@ static void read_sizes(const struct adm_session_item *item)
 		 sysfs(), host);
 	if (*host && glob(pattern, 0, NULL, &found) == 0)
 		for (size_t i = 0; i < found.gl_pathc; i++)
-			tell_kernel(found.gl_pathv[i], "1\n");
+			write_sysfs(found.gl_pathv[i], "1\n");
 	globfree(&found);
 }
 
@@ -151,25 +151,25 @@ enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sess
 	enum adm_status first = ADM_DONE;
 
 	if (sessions->count == 0)
-		return adm_complain(adm, ADM_NOTHING_FOUND, "No session found.");
+		return adm_error(adm, ADM_NOTHING_FOUND, "No session found.");
 	for (size_t i = 0; i < sessions->count; i++)
-		fprintf(adm->out, "Rescanning session " WHICH "\n", WHICH_OF(&sessions->items[i]));
+		fprintf(adm->out, "Rescanning session " SESSION_FORMAT "\n", SESSION_ARGS(&sessions->items[i]));
 	fflush(adm->out);
 	for (size_t i = 0; i < sessions->count; i++)
 		scan_host(&sessions->items[i]);
-	calls = begin_all(sessions, "Rescan");
+	calls = start_calls(sessions, "Rescan");
 	for (size_t i = 0; calls && i < sessions->count; i++) {
 		/*
 		 * A session that is down rescans when it recovers, so report success: vdsm and
 		 * libvirt abort on any failure.
 		 */
-		const bool is_away = end_one(&calls[i]) == -ENOTCONN;
-		const enum adm_status status = is_away ? ADM_DONE : adm_status_of(&calls[i].fault);
+		const bool is_down = finish_call(&calls[i]) == -ENOTCONN;
+		const enum adm_status status = is_down ? ADM_DONE : adm_status_of(&calls[i].fault);
 
-		if (status == ADM_DONE && !is_away)
+		if (status == ADM_DONE && !is_down)
 			read_sizes(&sessions->items[i]);
 		if (status != ADM_DONE)
-			adm_complain(adm, status, "Could not rescan session sid %lld: %s",
+			adm_error(adm, status, "Could not rescan session sid %lld: %s",
 				     (long long)sessions->items[i].sid, calls[i].fault.text);
 		first = first == ADM_DONE ? status : first;
 		adm_call_free(&calls[i]);
@@ -182,14 +182,14 @@ static enum adm_status run(struct adm *adm, const struct adm_sessions *sessions)
 	const struct adm_options *options = adm->options;
 
 	if (options->operations & ~(unsigned int)ADM_SHOW)
-		return adm_complain(adm, ADM_NOT_SUPPORTED,
+		return adm_error(adm, ADM_NOT_SUPPORTED,
 				    "session mode: pathd can only show, rescan and log out");
 	if (options->logout)
 		return adm_sessions_log_out(adm, sessions);
 	if (options->rescan)
 		return adm_sessions_rescan(adm, sessions);
 	if (sessions->count == 0)
-		return adm_complain(adm, ADM_NOTHING_FOUND, "No active sessions.");
+		return adm_error(adm, ADM_NOTHING_FOUND, "No active sessions.");
 	if (options->stats)
 		adm_sessions_print_stats(adm, sessions);
 	else if (options->print > 0)

@@ -9,7 +9,7 @@
 #include "adm.h"
 #include "portal.h"
 
-struct adm_way;
+struct adm_binding;
 struct json_object;
 
 struct adm_session_item {
@@ -46,7 +46,7 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 const struct adm_session_item *adm_sessions_find(const struct adm_sessions *sessions,
 						 const char *target,
 						 const struct adm_portal *portal,
-						 const struct adm_way *way);
+						 const struct adm_binding *binding);
 
 /** adm_sessions_print - print one line per session. The _tree variant prints @level 1 to 3. */
 void adm_sessions_print(const struct adm *adm, const struct adm_sessions *sessions);

@@ -20,10 +20,10 @@ struct metrics_request {
  * Returns 0, or an error from the daemon or the connection in @fault. After an error, *out only
  * records that the daemon is not up. In both cases, release *out with metrics_release().
  */
-int metrics_collect(const struct metrics_request *request, struct metric_answers *out,
+int metrics_collect(const struct metrics_request *request, struct metric_replies *out,
 		    struct fault *fault);
 
-void metrics_forget(struct metric_answers *answers);
+void metrics_release(struct metric_replies *replies);
 
 /**
  * metrics_text - collect the metrics and format them.

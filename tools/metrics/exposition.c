@@ -62,7 +62,7 @@ struct source {
 };
 
 /* Formats an object's labels and makes them unique. @seen counts the uses of each label set. */
-static char *name_object(const struct metric_source_row *row, struct json_object *object,
+static char *format_unique_labels(const struct metric_source_row *row, struct json_object *object,
 			 struct json_object *seen)
 {
 	struct json_object *times;
@@ -84,10 +84,10 @@ static char *name_object(const struct metric_source_row *row, struct json_object
 	return text;
 }
 
-static void source_read(enum metric_source number, struct json_object *answer, struct source *out)
+static void source_read(enum metric_source number, struct json_object *reply, struct source *out)
 {
 	const struct metric_source_row *row = metric_source_row_of(number);
-	struct json_object *list = member_at(answer, row->list);
+	struct json_object *list = member_at(reply, row->list);
 	const bool many = json_object_is_type(list, json_type_array);
 	const size_t count = many ? json_object_array_length(list) : list != NULL;
 	struct json_object *seen = json_object_new_object();
@@ -97,7 +97,7 @@ static void source_read(enum metric_source number, struct json_object *answer, s
 		struct series *series = &out->series[out->count];
 
 		series->object = many ? json_object_array_get_idx(list, i) : list;
-		series->labels = name_object(row, series->object, seen);
+		series->labels = format_unique_labels(row, series->object, seen);
 		out->count += series->labels != NULL;
 	}
 	json_object_put(seen);
@@ -112,7 +112,7 @@ static void source_free(struct source *source)
 
 /* ---- metrics ---- */
 
-static void print_head(FILE *out, const struct metric *metric)
+static void print_header(FILE *out, const struct metric *metric)
 {
 	static const char *const types[] = {
 		[METRIC_GAUGE] = "gauge",
@@ -188,7 +188,7 @@ static void print_metric(FILE *out, const struct metric *metric, const struct so
 		if (metric->member && !value)
 			continue;
 		if (!begun)
-			print_head(out, metric);
+			print_header(out, metric);
 		begun = true;
 		if (metric->type == METRIC_HISTOGRAM)
 			print_histogram(out, metric, series, value);
@@ -197,14 +197,14 @@ static void print_metric(FILE *out, const struct metric *metric, const struct so
 	}
 }
 
-void exposition_write(FILE *out, const struct metric_answers *answers)
+void exposition_write(FILE *out, const struct metric_replies *replies)
 {
 	struct source sources[METRIC_SOURCE_COUNT] = { 0 };
 	const struct metric *metric;
 
 	for (size_t i = 0; i < METRIC_SOURCE_COUNT; i++)
-		if (answers->of[i])
-			source_read((enum metric_source)i, answers->of[i], &sources[i]);
+		if (replies->of[i])
+			source_read((enum metric_source)i, replies->of[i], &sources[i]);
 	for (size_t i = 0; (metric = metric_at(i)); i++)
 		print_metric(out, metric, &sources[metric->source]);
 	for (size_t i = 0; i < METRIC_SOURCE_COUNT; i++)

@@ -12,7 +12,7 @@
 struct json_object;
 
 /** The daemon's reply for each source. If it is NULL, the metrics of that source are omitted. */
-struct metric_answers {
+struct metric_replies {
 	struct json_object *of[METRIC_SOURCE_COUNT];
 };
 
@@ -22,4 +22,4 @@ struct metric_answers {
  * No two lines have the same name and labels. If several objects have identical labels, such as two
  * sessions to one portal, each one after the first gets the label `number`, counting from 2.
  */
-void exposition_write(FILE *out, const struct metric_answers *answers);
+void exposition_write(FILE *out, const struct metric_replies *replies);

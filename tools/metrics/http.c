@@ -25,7 +25,7 @@ static size_t begins_with(const char *head, size_t length, const char *word)
 	return length > size && memcmp(head, word, size) == 0 && head[size] == ' ' ? size + 1 : 0;
 }
 
-int http_judge(const char *head, size_t length)
+int http_request_status(const char *head, size_t length)
 {
 	const char *end = memchr(head, '\r', length);
 	const char *space = memchr(head, ' ', length);
@@ -129,7 +129,7 @@ static const char *reason_of(int status)
 	}
 }
 
-static int answer(int connection, int status, const char *body, bool head_only, int64_t until_ms)
+static int send_response(int connection, int status, const char *body, bool head_only, int64_t until_ms)
 {
 	char head[300];
 	int code;
@@ -145,7 +145,7 @@ static int answer(int connection, int status, const char *body, bool head_only, 
 	return code == 0 && !head_only ? send_text(connection, body, until_ms) : code;
 }
 
-int http_serve(int connection, int timeout_ms, char *(*make)(void *owner), void *owner)
+int http_serve(int connection, int timeout_ms, char *(*make_body)(void *owner), void *owner)
 {
 	cleanup(freep) char *text = NULL;
 	char head[HTTP_HEAD_MAX];
@@ -154,11 +154,11 @@ int http_serve(int connection, int timeout_ms, char *(*make)(void *owner), void 
 
 	if (length < 0)
 		return length;
-	status = length < HTTP_HEAD_MAX ? http_judge(head, (size_t)length) : 431;
+	status = length < HTTP_HEAD_MAX ? http_request_status(head, (size_t)length) : 431;
 	if (status == 200) {
-		text = make(owner);
+		text = make_body(owner);
 		status = text ? 200 : 503;
 	}
-	return answer(connection, status, text ? text : "pathd's metrics are at " PATH "\n",
+	return send_response(connection, status, text ? text : "pathd's metrics are at " PATH "\n",
 		      begins_with(head, (size_t)length, "HEAD") > 0, deadline_in(timeout_ms));
 }

@@ -13,7 +13,7 @@
  * Returns 200 for GET or HEAD of /metrics, with any query string. Otherwise returns 400, 404 or
  * 405.
  */
-int http_judge(const char *head, size_t length);
+int http_request_status(const char *head, size_t length);
 
 /**
  * http_serve - respond to one request on a connected stream socket, without closing the socket.
@@ -24,4 +24,4 @@ int http_judge(const char *head, size_t length);
  * Returns 0, also after an error response. Otherwise returns a negative errno, including
  * -ETIMEDOUT, and -ENOTCONN if the peer disconnected without sending a complete request.
  */
-int http_serve(int connection, int timeout_ms, char *(*make)(void *owner), void *owner);
+int http_serve(int connection, int timeout_ms, char *(*make_body)(void *owner), void *owner);

@@ -75,7 +75,7 @@ struct job {
 	struct fault *fault;
 };
 
-static char *make(void *owner)
+static char *make_text(void *owner)
 {
 	const struct job *job = owner;
 	const struct metrics_request request = {
@@ -90,25 +90,25 @@ static char *make(void *owner)
 /* Replaces the file atomically, so that readers see either the old or the new text. */
 static int write_file(const char *path, const char *text, struct fault *fault)
 {
-	char fresh[PATH_MAX];
+	char temporary[PATH_MAX];
 	int code = -ENAMETOOLONG;
-	struct stat there;
+	struct stat existing;
 
 	/* Otherwise, root could replace something like /dev/stdout with a regular file. */
-	if (lstat(path, &there) == 0 && !S_ISREG(there.st_mode))
+	if (lstat(path, &existing) == 0 && !S_ISREG(existing.st_mode))
 		return fault_set(fault, -EINVAL, "cannot write %s: it is no regular file", path);
 	/*
 	 * The PID suffix avoids conflicts with a concurrent run, and hides the temporary file from
 	 * node_exporter, which reads only names that end in .prom.
 	 */
-	if (snprintf(fresh, sizeof(fresh), "%s.%d", path, (int)getpid()) < (int)sizeof(fresh))
-		code = whole_file_write(AT_FDCWD, fresh, path, text, 0644);
+	if (snprintf(temporary, sizeof(temporary), "%s.%d", path, (int)getpid()) < (int)sizeof(temporary))
+		code = whole_file_write(AT_FDCWD, temporary, path, text, 0644);
 	return code < 0 ? fault_set(fault, code, "cannot write %s: %s", path, strerror(-code)) : 0;
 }
 
-static int tell(const struct options *options, FILE *out, struct fault *fault)
+static int output_metrics(const struct options *options, FILE *out, struct fault *fault)
 {
-	cleanup(freep) char *text = make(&(struct job){ options, fault });
+	cleanup(freep) char *text = make_text(&(struct job){ options, fault });
 
 	if (!text)
 		return fault_set(fault, -ENOMEM, "no memory");
@@ -143,9 +143,9 @@ int metrics_main(int argc, char **argv, int input, FILE *out, FILE *errors)
 	}
 	scraped = !options.check && !options.textfile && is_connection(input);
 	if (scraped)
-		http_serve(input, TIMEOUT_MS, make, &(struct job){ &options, &fault });
+		http_serve(input, TIMEOUT_MS, make_text, &(struct job){ &options, &fault });
 	else
-		tell(&options, out, &fault);
+		output_metrics(&options, out, &fault);
 	if (fault.code < 0)
 		fprintf(errors, "pathd-metrics: %s\n", fault.text);
 	/*

@@ -44,17 +44,17 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 #define HISTOGRAM(name, source, member, help) \
 	{ name, METRIC_HISTOGRAM, METRIC_SOURCE_##source, member, SECOND_US, help, { { 0 } } }
 /* An info metric: its value is always 1, and the labels carry the data. */
-#define TOLD(name, source, help, ...) \
+#define INFO(name, source, help, ...) \
 	{ name, METRIC_GAUGE, METRIC_SOURCE_##source, NULL, 0, help, { __VA_ARGS__ } }
-#define STATE(name, source, help) TOLD(name, source, help, { "state", "/state" })
+#define STATE(name, source, help) INFO(name, source, help, { "state", "/state" })
 
 static const struct metric metrics[] = {
 	SECONDS("pathd_fence_ordered_time_seconds", FENCES, "/ordered_us", SECOND_US,
 		"When the last fence of a node was ordered, since 1970."),
-	TOLD("pathd_fence_state", FENCES,
+	INFO("pathd_fence_state", FENCES,
 	     "1 for the state of the last fence of a node: open, done, suffered, over or given_up.",
 	     { "node", "/node" }, { "state", "/state" }),
-	TOLD("pathd_info", STATUS, "What runs here.", { "version", "/version" },
+	INFO("pathd_info", STATUS, "What runs here.", { "version", "/version" },
 	     { "plane", "/plane" }, { "initiator", "/node" }),
 	COUNTER("pathd_login_failures_total", LOGIN_FAILURES, "/count",
 		"Logins that failed, by cause: see pathd-events(7)."),
@@ -64,7 +64,7 @@ static const struct metric metrics[] = {
 	COUNTER("pathd_map_failovers_total", MAPS, "/stats/failovers",
 		"Times that a path was lost which carried I/O, and others took over."),
 	GAUGE("pathd_map_inflight", MAPS, "/stats/inflight", "I/Os not yet answered."),
-	TOLD("pathd_map_info", MAPS, "What the map is.", { "wwid", "/identity" },
+	INFO("pathd_map_info", MAPS, "What the map is.", { "wwid", "/identity" },
 	     { "vendor", "/vendor" }, { "product", "/product" }, { "policy", "/policy" },
 	     { "device", "/device" }),
 	COUNTER("pathd_map_ios_total", MAPS, "/stats/ios", "I/Os of users of the map."),
@@ -86,7 +86,7 @@ static const struct metric metrics[] = {
 	COUNTER("pathd_path_failures_total", PATHS, "/failures",
 		"Times that the path failed. The loss of its session is counted there."),
 	GAUGE("pathd_path_inflight", PATHS, "/stats/inflight", "I/Os on the path."),
-	TOLD("pathd_path_info", PATHS, "What the path is now.", { "device", "/device" },
+	INFO("pathd_path_info", PATHS, "What the path is now.", { "device", "/device" },
 	     { "interface", "/interface" }),
 	HISTOGRAM("pathd_path_io_duration_seconds", PATHS, "/io_latency",
 		  "How long reads and writes took that succeeded. In the engine plane only."),

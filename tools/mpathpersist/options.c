@@ -63,20 +63,20 @@ static const struct service *find_service(int letter)
 }
 
 /* Parses a hexadecimal number with optional 0x. Zero is valid here and means "no key". */
-static int parse_hex(const char *option, const char *text, uint64_t most, uint64_t *out,
+static int parse_hex(const char *option, const char *text, uint64_t max, uint64_t *out,
 		     struct fault *fault)
 {
 	char *end;
 
 	errno = 0;
 	*out = strtoull(text, &end, 16);
-	if (errno != 0 || end == text || *end || *text == '-' || *out > most)
+	if (errno != 0 || end == text || *end || *text == '-' || *out > max)
 		return fault_set(fault, -EINVAL, "bad argument to '--%s'", option);
 	return 0;
 }
 
 /* Checks the combination of options after parsing, and sets the service action. */
-static int judge(bool in, const struct service *const *chosen, size_t count,
+static int validate(bool in, const struct service *const *chosen, size_t count,
 		 struct persist_options *out, struct fault *fault)
 {
 	if (in == out->out)
@@ -154,5 +154,5 @@ int persist_options_parse(int argc, char **argv, struct persist_options *out, st
 		out->device = argv[optind++];
 	if (optind < argc)
 		return fault_set(fault, -EINVAL, "Unexpected extra argument: %s", argv[optind]);
-	return judge(in, chosen, count, out, fault);
+	return validate(in, chosen, count, out, fault);
 }

@@ -15,7 +15,7 @@
 
 #define TIMEOUT_MS 60000 /* PERSISTENT RESERVE OUT may take 20 s on each of several paths */
 
-static int change_unit(const struct persist_options *options, const char *map, struct fault *fault)
+static int execute_pr_out(const struct persist_options *options, const char *map, struct fault *fault)
 {
 	struct reservation_change change = { .map = map };
 	uint64_t own;
@@ -44,7 +44,7 @@ static int read_directly(const struct persist_options *options, FILE *out, struc
 	return 0;
 }
 
-static int read_unit(const struct persist_options *options, const char *map, FILE *out,
+static int execute_pr_in(const struct persist_options *options, const char *map, FILE *out,
 		     struct fault *fault)
 {
 	struct json_object *reservation;
@@ -146,8 +146,8 @@ int persist_main(int argc, char **argv, FILE *out, FILE *errors)
 	}
 	result = find_map(options.device, map, &fault);
 	if (result == 0)
-		result = options.out ? change_unit(&options, map, &fault)
-				     : read_unit(&options, map, out, &fault);
+		result = options.out ? execute_pr_out(&options, map, &fault)
+				     : execute_pr_in(&options, map, out, &fault);
 	if (result == 0)
 		return PERSIST_DONE;
 	fprintf(errors, "%s\n", fault.text);

@@ -87,24 +87,24 @@ int print_capabilities(FILE *out, const uint8_t *data, size_t length)
 		SCSI_PR_WRITE_EXCLUSIVE,
 		SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS,
 	};
-	struct scsi_pr_capabilities can;
+	struct scsi_pr_capabilities capabilities;
 
-	if (scsi_pr_capabilities_decode(data, length, &can) < 0)
+	if (scsi_pr_capabilities_decode(data, length, &capabilities) < 0)
 		return -EPROTO;
 	fputs("Report capabilities response:\n", out);
 	fprintf(out, "  Compatible Reservation Handling(CRH): %d\n",
-		can.compatible_reservation_handling);
-	fprintf(out, "  Specify Initiator Ports Capable(SIP_C): %d\n", can.specify_initiator_ports);
-	fprintf(out, "  All Target Ports Capable(ATP_C): %d\n", can.all_target_ports);
-	fprintf(out, "  Persist Through Power Loss Capable(PTPL_C): %d\n", can.aptpl_capable);
-	fprintf(out, "  Type Mask Valid(TMV): %d\n", can.type_mask_valid);
+		capabilities.compatible_reservation_handling);
+	fprintf(out, "  Specify Initiator Ports Capable(SIP_C): %d\n", capabilities.specify_initiator_ports);
+	fprintf(out, "  All Target Ports Capable(ATP_C): %d\n", capabilities.all_target_ports);
+	fprintf(out, "  Persist Through Power Loss Capable(PTPL_C): %d\n", capabilities.aptpl_capable);
+	fprintf(out, "  Type Mask Valid(TMV): %d\n", capabilities.type_mask_valid);
 	fprintf(out, "  Allow Commands: %d\n", data[3] >> 4 & 7);
-	fprintf(out, "  Persist Through Power Loss Active(PTPL_A): %d\n", can.aptpl_active);
-	if (!can.type_mask_valid)
+	fprintf(out, "  Persist Through Power Loss Active(PTPL_A): %d\n", capabilities.aptpl_active);
+	if (!capabilities.type_mask_valid)
 		return 0;
 	fputs("    Support indicated in Type mask:\n", out);
 	for (size_t i = 0; i < ARRAY_SIZE(order); i++)
-		fprintf(out, "      %s: %d\n", type_text(order[i]), can.types >> order[i] & 1);
+		fprintf(out, "      %s: %d\n", type_text(order[i]), capabilities.types >> order[i] & 1);
 	return 0;
 }
 

@@ -16,24 +16,24 @@
 
 #define TIMEOUT_MS 300000 /* os-brick's limit for one removal, which may flush a lot of data */
 #define RESIZE_TRIES 100  /* 10 s in total */
-#define TRY_US 100000
+#define RESIZE_POLL_US 100000
 
 /* Calls a method. Returns the error of the call itself, or that of the first object that failed. */
-static int ask(const char *socket, const char *method, struct json_object *parameters,
+static int call_daemon(const char *socket, const char *method, struct json_object *parameters,
 	       struct fault *fault)
 {
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	struct json_object *failure;
 	int64_t code;
 
-	if (pathd_ask(socket, method, parameters, TIMEOUT_MS, &answer, fault) < 0)
+	if (pathd_call(socket, method, parameters, TIMEOUT_MS, &reply, fault) < 0)
 		return fault->code;
-	failure = member_of(answer, "fault");
+	failure = member_of(reply, "fault");
 	code = number_of(failure, "code");
 	if (failure)
 		fault_set(fault, code > 0 && code < 4096 ? -(int)code : -EPROTO, "%s: %s",
 			  text_of(failure, "what"), text_of(failure, "reason"));
-	json_object_put(answer);
+	json_object_put(reply);
 	return failure ? fault->code : 0;
 }
 
@@ -48,8 +48,8 @@ static int remove_map(const char *socket, const struct multipath_map *map, struc
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "map", text_of(map->map, "name"));
-	return ask(socket, "RemoveMap", parameters, fault);
+	json_add_text(parameters, "map", text_of(map->map, "name"));
+	return call_daemon(socket, "RemoveMap", parameters, fault);
 }
 
 int action_remove_map(const char *socket, const struct multipath_view *view, const char *map,
@@ -76,14 +76,14 @@ int action_remove_unused(const char *socket, const struct multipath_view *view, 
 }
 
 /* Errors are ignored, because the sessions of some paths may be down. */
-static void look_again(const char *socket, const struct multipath_map *map)
+static void rescan_map_sessions(const char *socket, const struct multipath_map *map)
 {
 	for (size_t i = 0; i < map->path_count; i++) {
 		struct json_object *parameters = json_object_new_object();
 		struct fault ignored = { 0 };
 
-		give_number(parameters, "session", number_of(map->paths[i].path, "session"));
-		ask(socket, "Rescan", parameters, &ignored);
+		json_add_number(parameters, "session", number_of(map->paths[i].path, "session"));
+		call_daemon(socket, "Rescan", parameters, &ignored);
 	}
 }
 
@@ -114,11 +114,11 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 
 	if (!found)
 		return no_map(map, fault);
-	look_again(socket, found);
+	rescan_map_sessions(socket, found);
 	for (int i = 0; i < RESIZE_TRIES; i++) {
 		if (has_size_of_disks(found))
 			return 0;
-		usleep(TRY_US);
+		usleep(RESIZE_POLL_US);
 	}
 	return fault_set(fault, -ETIMEDOUT, "%s has not the size of its disks yet", map);
 }
@@ -133,14 +133,14 @@ int action_set_queueing(const char *socket, const struct multipath_view *view, c
 	 * A map that predates the daemon is not listed until one of its paths is verified, but it
 	 * still queues I/O. So pass on an unknown name.
 	 */
-	give_text(parameters, "map", found ? text_of(found->map, "name") : map);
+	json_add_text(parameters, "map", found ? text_of(found->map, "name") : map);
 	json_object_object_add(parameters, "queueing", json_object_new_boolean(on));
-	return ask(socket, "SetMap", parameters, fault);
+	return call_daemon(socket, "SetMap", parameters, fault);
 }
 
 /* ---- paths ---- */
 
-int action_look(const char *socket, const struct multipath_view *view, struct fault *fault)
+int action_rescan(const char *socket, const struct multipath_view *view, struct fault *fault)
 {
 	struct json_object *parameters;
 	int result;
@@ -148,8 +148,8 @@ int action_look(const char *socket, const struct multipath_view *view, struct fa
 	if (length_of(view->answers[MULTIPATH_SESSIONS], "sessions") == 0)
 		return 0;
 	parameters = json_object_new_object();
-	give_flag(parameters, "everything", true);
-	result = ask(socket, "Rescan", parameters, fault);
+	json_add_flag(parameters, "everything", true);
+	result = call_daemon(socket, "Rescan", parameters, fault);
 	/* a session that is down rescans when it recovers */
 	return result == -ENOTCONN ? 0 : result;
 }
@@ -190,14 +190,14 @@ int action_add_path(const char *socket, const struct multipath_view *view, const
 	if (!session)
 		return fault_set(fault, -EPERM, "%s is on no session of pathd", disk);
 	parameters = json_object_new_object();
-	give_text(parameters, "target", text_of(session, "target"));
+	json_add_text(parameters, "target", text_of(session, "target"));
 	/* The top two bits of the kernel's 16-bit LUN are the address method. */
-	give_number(parameters, "lun", atoll(strrchr(address, ':') + 1) & 0x3fff);
-	give_number(parameters, "paths", 1);
-	return ask(socket, "AttachUnit", parameters, fault);
+	json_add_number(parameters, "lun", atoll(strrchr(address, ':') + 1) & 0x3fff);
+	json_add_number(parameters, "paths", 1);
+	return call_daemon(socket, "AttachUnit", parameters, fault);
 }
 
-static int order(const char *socket, const struct multipath_view *view, const char *method,
+static int call_path_method(const char *socket, const struct multipath_view *view, const char *method,
 		 const char *disk, struct fault *fault)
 {
 	const struct multipath_path *path = multipath_find_path(view, disk);
@@ -206,18 +206,18 @@ static int order(const char *socket, const struct multipath_view *view, const ch
 	if (!path || !path->map)
 		return fault_set(fault, -ENODEV, "%s is no path of a map", disk);
 	parameters = json_object_new_object();
-	give_text(parameters, "path", text_of(path->path, "name"));
-	return ask(socket, method, parameters, fault);
+	json_add_text(parameters, "path", text_of(path->path, "name"));
+	return call_daemon(socket, method, parameters, fault);
 }
 
 int action_fail_path(const char *socket, const struct multipath_view *view, const char *disk,
 		     struct fault *fault)
 {
-	return order(socket, view, "FailPath", disk, fault);
+	return call_path_method(socket, view, "FailPath", disk, fault);
 }
 
 int action_reinstate_path(const char *socket, const struct multipath_view *view, const char *disk,
 			  struct fault *fault)
 {
-	return order(socket, view, "ReinstatePath", disk, fault);
+	return call_path_method(socket, view, "ReinstatePath", disk, fault);
 }

@@ -25,7 +25,7 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 		      struct fault *fault);
 
 /** action_rescan - scan all targets for new LUNs. Their maps exist when this returns. */
-int action_look(const char *socket, const struct multipath_view *view, struct fault *fault);
+int action_rescan(const char *socket, const struct multipath_view *view, struct fault *fault);
 
 /** action_add_path - make @disk a path of a map. Returns -EPERM if it is not on a pathd session. */
 int action_add_path(const char *socket, const struct multipath_view *view, const char *disk,

@@ -51,7 +51,7 @@ static int add_map(const struct command_call *call, struct fault *fault)
 {
 	return multipath_find_map(call->view, call->arguments[0]) ?
 		       0 :
-		       action_look(call->socket, call->view, fault);
+		       action_rescan(call->socket, call->view, fault);
 }
 
 static int del_map(const struct command_call *call, struct fault *fault)

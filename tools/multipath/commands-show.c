@@ -46,7 +46,7 @@ static int show_status(const struct command_call *call, struct fault *fault)
 
 	for (size_t i = 0; i < view->path_count; i++)
 		for (size_t k = 0; k < ARRAY_SIZE(rows); k++)
-			counts[k] += strcmp(multipath_check(&view->paths[i]), rows[k].word) == 0;
+			counts[k] += strcmp(multipath_checker_state(&view->paths[i]), rows[k].word) == 0;
 	fputs("path checker states:\n", call->out);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (counts[i] > 0)

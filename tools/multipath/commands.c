@@ -13,7 +13,7 @@
 static const struct command *const tables[] = { command_show_table, command_do_table };
 
 /* Replaces a synonym with the word that the patterns use. */
-static const char *plain(const char *word)
+static const char *canonical_word(const char *word)
 {
 	static const struct {
 		const char *word;
@@ -36,7 +36,7 @@ static bool matches(const char *pattern, const struct words *words, struct comma
 
 	for (size_t i = 0; i < words->count; i++) {
 		const size_t length = strcspn(pattern, " ");
-		const char *word = plain(words->word[i]);
+		const char *word = canonical_word(words->word[i]);
 
 		if (length == 1 && *pattern == '*')
 			call->arguments[argument++] = words->word[i];
@@ -113,14 +113,14 @@ static void run(const struct words *words, bool privileged, struct command_call 
 		fputs("ok\n", call->out);
 }
 
-char *command_answer(const char *line, bool privileged, const char *socket)
+char *command_reply(const char *line, bool privileged, const char *socket)
 {
 	struct command_call call = { .socket = socket };
 	struct words words;
-	char *answer = NULL;
+	char *reply = NULL;
 	size_t length;
 
-	call.out = open_memstream(&answer, &length);
+	call.out = open_memstream(&reply, &length);
 	if (!call.out)
 		return NULL;
 	if (words_split(line, &words) < 0)
@@ -129,7 +129,7 @@ char *command_answer(const char *line, bool privileged, const char *socket)
 		run(&words, privileged, &call);
 	words_free(&words);
 	if (fclose(call.out) == 0)
-		return answer;
-	free(answer);
+		return reply;
+	free(reply);
 	return NULL;
 }

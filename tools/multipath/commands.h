@@ -43,4 +43,4 @@ extern const struct command command_do_table[];
  * Returns a string that the caller frees, or NULL if out of memory. Blocks until pathd has
  * finished.
  */
-char *command_answer(const char *line, bool privileged, const char *socket);
+char *command_reply(const char *line, bool privileged, const char *socket);

@@ -18,7 +18,7 @@
 struct options {
 	bool foreground;
 	bool help;
-	bool asks;        /* -k was given */
+	bool client_mode;        /* -k was given */
 	const char *line; /* the LINE of -kLINE; NULL to read standard input */
 };
 
@@ -46,7 +46,7 @@ static int parse(int argc, char **argv, struct options *out)
 			out->foreground = true;
 			break;
 		case 'k':
-			out->asks = true;
+			out->client_mode = true;
 			out->line = optarg;
 			break;
 		case 'h':
@@ -62,29 +62,29 @@ static int parse(int argc, char **argv, struct options *out)
 }
 
 /* Like the client of multipath-tools, omit the line "fail" and print only the reason after it. */
-static int print_answer(FILE *out, const char *answer)
+static int print_reply(FILE *out, const char *reply)
 {
-	const bool failed = strncmp(answer, "fail", 4) == 0;
-	const char *reason = strncmp(answer, "fail\n", 5) == 0 && answer[5] ? answer + 5 : answer;
+	const bool failed = strncmp(reply, "fail", 4) == 0;
+	const char *reason = strncmp(reply, "fail\n", 5) == 0 && reply[5] ? reply + 5 : reply;
 
 	fputs(reason, out);
 	fflush(out);
 	return failed;
 }
 
-static int ask(int connection, const char *line, FILE *out, FILE *errors)
+static int run_command(int connection, const char *line, FILE *out, FILE *errors)
 {
-	cleanup(freep) char *answer = NULL;
+	cleanup(freep) char *reply = NULL;
 
 	if (wire_send(connection, line) < 0 ||
-	    wire_receive(connection, WIRE_ANSWER_MAX, &answer) < 0) {
+	    wire_receive(connection, WIRE_REPLY_MAX, &reply) < 0) {
 		fputs("error receiving packet\n", errors);
 		return 1;
 	}
-	return print_answer(out, answer);
+	return print_reply(out, reply);
 }
 
-static int talk(int connection, FILE *in, FILE *out, FILE *errors)
+static int run_interactive(int connection, FILE *in, FILE *out, FILE *errors)
 {
 	char line[WIRE_COMMAND_MAX];
 
@@ -97,7 +97,7 @@ static int talk(int connection, FILE *in, FILE *out, FILE *errors)
 		if (strcmp(line, "quit") == 0 || strcmp(line, "exit") == 0)
 			return 0;
 		if (*line)
-			ask(connection, line, out, errors);
+			run_command(connection, line, out, errors);
 	}
 }
 
@@ -125,7 +125,7 @@ int multipathd_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors)
 		help(options.help ? out : errors);
 		return !options.help;
 	}
-	if (!options.asks && optind == argc)
+	if (!options.client_mode && optind == argc)
 		return start_service(options.foreground, errors);
 	words = words_join(argc - optind, argv + optind);
 	if (!words || asprintf(&line, "%s%s%s", options.line ? options.line : "",
@@ -136,5 +136,5 @@ int multipathd_main(int argc, char **argv, FILE *in, FILE *out, FILE *errors)
 		fprintf(errors, "%s\n", fault.text);
 		return 1;
 	}
-	return *line ? ask(connection, line, out, errors) : talk(connection, in, out, errors);
+	return *line ? run_command(connection, line, out, errors) : run_interactive(connection, in, out, errors);
 }

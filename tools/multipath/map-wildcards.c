@@ -14,7 +14,7 @@
 
 #define CHECK_INTERVAL_MS 5000 /* multipathd's interval; it counts time without a path in checks */
 
-static bool says(const struct multipath_item *item, const char *member, const char *word)
+static bool member_equals(const struct multipath_item *item, const char *member, const char *word)
 {
 	return strcmp(text_of(item->map->map, member), word) == 0;
 }
@@ -35,9 +35,9 @@ static void write_queueing(const struct multipath_item *item, char *field)
 	struct timespec now;
 
 	clock_gettime(CLOCK_REALTIME, &now);
-	if (says(item, "no_path", "queue"))
+	if (member_equals(item, "no_path", "queue"))
 		multipath_put(field, "on");
-	else if (says(item, "no_path", "fail") || says(item, "state", "failing"))
+	else if (member_equals(item, "no_path", "fail") || member_equals(item, "state", "failing"))
 		multipath_put(field, "off");
 	else if (until_us > 0)
 		multipath_put(field, "%lld sec", (long long)(until_us / 1000000 - now.tv_sec));
@@ -69,7 +69,7 @@ static void write_size(const struct multipath_item *item, char *field)
 
 static void write_features(const struct multipath_item *item, char *field)
 {
-	const bool queues = !says(item, "no_path", "fail") && !says(item, "state", "failing");
+	const bool queues = !member_equals(item, "no_path", "fail") && !member_equals(item, "state", "failing");
 
 	multipath_put(field, queues ? "1 queue_if_no_path" : "0");
 }
@@ -98,7 +98,7 @@ static void write_zero(const struct multipath_item *item, char *field)
 	multipath_put(field, "0");
 }
 
-static const char *known(const struct multipath_item *item, const char *member)
+static const char *text_or_placeholder(const struct multipath_item *item, const char *member)
 {
 	const char *text = text_of(item->map->map, member);
 
@@ -107,7 +107,7 @@ static const char *known(const struct multipath_item *item, const char *member)
 
 static void write_product(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s,%s", known(item, "vendor"), known(item, "product"));
+	multipath_put(field, "%s,%s", text_or_placeholder(item, "vendor"), text_or_placeholder(item, "product"));
 }
 
 static void write_foreign(const struct multipath_item *item, char *field)
@@ -115,12 +115,12 @@ static void write_foreign(const struct multipath_item *item, char *field)
 	multipath_put(field, "--");
 }
 
-static void write_page(const struct multipath_item *item, char *field)
+static void write_vpd_page(const struct multipath_item *item, char *field)
 {
 	multipath_put(field, "[undef]");
 }
 
-static void write_largest_request(const struct multipath_item *item, char *field)
+static void write_max_sectors(const struct multipath_item *item, char *field)
 {
 	multipath_put_file(field, item->map->view, device(item), "queue/max_sectors_kb", "n/a");
 }
@@ -153,8 +153,8 @@ const struct multipath_wildcard multipath_map_wildcards[] = {
 	{ 'p', "prod", .member = "product" },
 	{ 'e', "rev", .member = "revision" },
 	{ 'G', "foreign", .write = write_foreign },
-	{ 'g', "vpd page data", .write = write_page },
-	{ 'k', "max_sectors_kb", .write = write_largest_request },
+	{ 'g', "vpd page data", .write = write_vpd_page },
+	{ 'k', "max_sectors_kb", .write = write_max_sectors },
 	{ 0 },
 };
 
@@ -163,8 +163,8 @@ const struct multipath_wildcard multipath_map_wildcards[] = {
 /* Maps the policy to the kernel's path selector. All other policies use round-robin. */
 static void write_selector(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, says(item, "policy", "least-queue-depth") ? "queue-length 0" :
-			     says(item, "policy", "least-blocks")      ? "service-time 0" :
+	multipath_put(field, member_equals(item, "policy", "least-queue-depth") ? "queue-length 0" :
+			     member_equals(item, "policy", "least-blocks")      ? "service-time 0" :
 									 "round-robin 0");
 }
 
@@ -197,7 +197,7 @@ static void write_group_state(const struct multipath_item *item, char *field)
 	multipath_put(field, active ? "active" : "enabled");
 }
 
-static void write_group_flapping(const struct multipath_item *item, char *field)
+static void write_group_marginal(const struct multipath_item *item, char *field)
 {
 	multipath_put(field, strcmp(text_of(item->path->path, "state"), "marginal") == 0 ?
 				     "marginal" :
@@ -208,6 +208,6 @@ const struct multipath_wildcard multipath_group_wildcards[] = {
 	{ 's', "selector", .write = write_selector },
 	{ 'p', "pri", .write = write_group_priority },
 	{ 't', "dm_st", .write = write_group_state },
-	{ 'M', "marginal_st", .write = write_group_flapping },
+	{ 'M', "marginal_st", .write = write_group_marginal },
 	{ 0 },
 };

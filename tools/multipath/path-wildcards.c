@@ -40,12 +40,12 @@ void multipath_put_size(char *field, int64_t bytes)
 }
 
 void multipath_put_file(char *field, const struct multipath_view *view, const char *disk,
-			const char *file, const char *otherwise)
+			const char *file, const char *fallback)
 {
 	char text[MULTIPATH_FIELD_SIZE];
 
 	multipath_disk_text(view, disk, file, text, sizeof(text));
-	multipath_put(field, "%s", *text ? text : otherwise);
+	multipath_put(field, "%s", *text ? text : fallback);
 }
 
 void multipath_field(const struct multipath_wildcard *wildcard, const struct multipath_item *item,
@@ -116,7 +116,7 @@ static void write_disk(const struct multipath_item *item, char *field)
 	multipath_put(field, "%s", *disk(item) ? disk(item) : "-");
 }
 
-static void write_number(const struct multipath_item *item, char *field)
+static void write_dev_t(const struct multipath_item *item, char *field)
 {
 	multipath_put_file(field, item->path->view, disk(item), "dev", "#:#");
 }
@@ -193,7 +193,7 @@ static void write_foreign(const struct multipath_item *item, char *field)
 
 /* ---- properties of the LUN ---- */
 
-static const char *known(const struct multipath_item *item, const char *member)
+static const char *text_or_placeholder(const struct multipath_item *item, const char *member)
 {
 	const char *text = text_of(unit(item), member);
 
@@ -202,8 +202,8 @@ static const char *known(const struct multipath_item *item, const char *member)
 
 static void write_product(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s,%s,%s", known(item, "vendor"), known(item, "product"),
-		      known(item, "revision"));
+	multipath_put(field, "%s,%s,%s", text_or_placeholder(item, "vendor"), text_or_placeholder(item, "product"),
+		      text_or_placeholder(item, "revision"));
 }
 
 static void write_size(const struct multipath_item *item, char *field)
@@ -216,7 +216,7 @@ static void write_serial(const struct multipath_item *item, char *field)
 	multipath_put(field, "%s", text_of(unit(item), "serial"));
 }
 
-static void write_largest_request(const struct multipath_item *item, char *field)
+static void write_max_sectors(const struct multipath_item *item, char *field)
 {
 	multipath_put_file(field, item->path->view, disk(item), "queue/max_sectors_kb", "n/a");
 }
@@ -240,7 +240,7 @@ static void write_device_state(const struct multipath_item *item, char *field)
 							"running");
 }
 
-const char *multipath_check(const struct multipath_path *path)
+const char *multipath_checker_state(const struct multipath_path *path)
 {
 	static const struct {
 		const char *state;
@@ -257,9 +257,9 @@ const char *multipath_check(const struct multipath_path *path)
 	return "undef";
 }
 
-static void write_check(const struct multipath_item *item, char *field)
+static void write_checker_state(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", multipath_check(item->path));
+	multipath_put(field, "%s", multipath_checker_state(item->path));
 }
 
 static void write_checker(const struct multipath_item *item, char *field)
@@ -278,14 +278,14 @@ static void write_priority(const struct multipath_item *item, char *field)
 	multipath_put(field, "%d", multipath_priority(item->path));
 }
 
-static void write_flapping(const struct multipath_item *item, char *field)
+static void write_marginal(const struct multipath_item *item, char *field)
 {
-	const bool flaps = strcmp(text_of(item->path->path, "state"), "marginal") == 0;
+	const bool is_marginal = strcmp(text_of(item->path->path, "state"), "marginal") == 0;
 
-	multipath_put(field, flaps ? "marginal" : "normal");
+	multipath_put(field, is_marginal ? "marginal" : "normal");
 }
 
-static void write_begun(const struct multipath_item *item, char *field)
+static void write_init_state(const struct multipath_item *item, char *field)
 {
 	multipath_put(field,
 		      strcmp(text_of(item->path->path, "state"), "checking") == 0 ? "new" : "ok");
@@ -295,17 +295,17 @@ const struct multipath_wildcard multipath_path_wildcards[] = {
 	{ 'w', "uuid", .write = write_wwid },
 	{ 'i', "hcil", .write = write_address },
 	{ 'd', "dev", .write = write_disk },
-	{ 'D', "dev_t", .write = write_number },
+	{ 'D', "dev_t", .write = write_dev_t },
 	{ 't', "dm_st", .write = write_state },
 	{ 'o', "dev_st", .write = write_device_state },
-	{ 'T', "chk_st", .write = write_check },
+	{ 'T', "chk_st", .write = write_checker_state },
 	{ 's', "vend/prod/rev", .write = write_product },
 	{ 'c', "checker", .write = write_checker },
 	{ 'C', "next_check", .write = write_next_check },
 	{ 'p', "pri", .write = write_priority },
 	{ 'S', "size", .write = write_size },
 	{ 'z', "serial", .write = write_serial },
-	{ 'M', "marginal_st", .write = write_flapping },
+	{ 'M', "marginal_st", .write = write_marginal },
 	{ 'm', "multipath", .write = write_map },
 	{ 'N', "host WWNN", .write = write_unknown },
 	{ 'n', "target WWNN", .write = write_target_node },
@@ -316,9 +316,9 @@ const struct multipath_wildcard multipath_path_wildcards[] = {
 	{ 'g', "vpd page data", .write = write_unknown },
 	{ '0', "failures", .member = "failures" },
 	{ 'P', "protocol", .write = write_protocol },
-	{ 'I', "init_st", .write = write_begun },
+	{ 'I', "init_st", .write = write_init_state },
 	{ 'L', "LUN hex", .write = write_lun },
 	{ 'A', "TPG", .write = write_target_port_group },
-	{ 'k', "max_sectors_kb", .write = write_largest_request },
+	{ 'k', "max_sectors_kb", .write = write_max_sectors },
 	{ 0 },
 };

@@ -31,7 +31,7 @@ struct run {
 /* ---- queries ---- */
 
 /* Returns the map that the device argument names, or that it is a path of, or NULL. */
-static const struct multipath_map *map_meant(const struct run *run)
+static const struct multipath_map *selected_map(const struct run *run)
 {
 	const struct multipath_map *map = run->device ? multipath_find_map(run->view, run->device) : NULL;
 	const struct multipath_path *path =
@@ -42,7 +42,7 @@ static const struct multipath_map *map_meant(const struct run *run)
 
 static int list(const struct run *run, struct fault *fault)
 {
-	const struct multipath_map *only = map_meant(run);
+	const struct multipath_map *only = selected_map(run);
 
 	for (size_t i = 0; i < run->view->map_count; i++) {
 		const struct multipath_map *map = &run->view->maps[i];
@@ -101,13 +101,13 @@ static int flush_all(const struct run *run, struct fault *fault)
 }
 
 /* If the argument is a disk, attach only its LUN, which is faster than rescanning all sessions. */
-static int make(const struct run *run, struct fault *fault)
+static int create_maps(const struct run *run, struct fault *fault)
 {
 	if (run->device && multipath_find_map(run->view, run->device))
 		return 0;
 	if (run->device && action_add_path(run->socket, run->view, run->device, fault) == 0)
 		return 0;
-	return action_look(run->socket, run->view, fault);
+	return action_rescan(run->socket, run->view, fault);
 }
 
 /*
@@ -116,8 +116,8 @@ static int make(const struct run *run, struct fault *fault)
  */
 static int reload(const struct run *run, struct fault *fault)
 {
-	const struct multipath_map *map = map_meant(run);
-	const int result = make(run, fault);
+	const struct multipath_map *map = selected_map(run);
+	const int result = create_maps(run, fault);
 
 	return result == 0 && map ? action_resize_map(run->socket, run->view, text_of(map->map, "name"), fault) :
 				    result;
@@ -128,7 +128,7 @@ static int reload(const struct run *run, struct fault *fault)
 /* Gets the WWID of the named map or disk. Any other argument is taken as a WWID. */
 static void find_wwid(const struct run *run, char wwid[WWID_SIZE])
 {
-	const struct multipath_map *map = map_meant(run);
+	const struct multipath_map *map = selected_map(run);
 
 	snprintf(wwid, WWID_SIZE, "%s", map ? text_of(map->map, "identity") : run->device);
 }
@@ -185,14 +185,14 @@ static int udev_map(const struct run *run, struct fault *fault)
 
 /* ---- options ---- */
 
-struct form {
+struct mode {
 	int letter;
 	int (*run)(const struct run *run, struct fault *fault);
-	bool alone;  /* does not contact the daemon */
+	bool standalone;  /* does not contact the daemon */
 	bool device; /* requires a device argument */
 };
 
-static const struct form forms[] = {
+static const struct mode modes[] = {
 	{ 'l', .run = list },
 	{ 'f', .run = flush, .device = true },
 	{ 'F', .run = flush_all },
@@ -204,9 +204,9 @@ static const struct form forms[] = {
 	{ 't', .run = print_config },
 	{ 'T', .run = print_config },
 	{ 'r', .run = reload },
-	{ 'u', .run = udev_path, .alone = true },
-	{ 'U', .run = udev_map, .alone = true },
-	{ 0, .run = make }, /* the default */
+	{ 'u', .run = udev_path, .standalone = true },
+	{ 'U', .run = udev_map, .standalone = true },
+	{ 0, .run = create_maps }, /* the default */
 };
 
 static void help(FILE *out)
@@ -228,19 +228,19 @@ static void help(FILE *out)
 	      out);
 }
 
-static const struct form *find_form(int letter)
+static const struct mode *find_mode(int letter)
 {
-	const struct form *form = forms;
+	const struct mode *mode = modes;
 
-	while (form->letter && form->letter != letter)
-		form++;
-	return form;
+	while (mode->letter && mode->letter != letter)
+		mode++;
+	return mode;
 }
 
 /* Returns the selected mode, or NULL for a usage error or for -h (then *letter is 'h'). */
-static const struct form *parse(int argc, char **argv, struct run *run, int *letter)
+static const struct mode *parse(int argc, char **argv, struct run *run, int *letter)
 {
-	const struct form *form = find_form(0);
+	const struct mode *mode = find_mode(0);
 	bool dry = false;
 
 	optind = 0; /* makes glibc reinitialize getopt */
@@ -253,13 +253,13 @@ static const struct form *parse(int argc, char **argv, struct run *run, int *let
 		if (*letter == 'l')
 			run->checked = optarg != NULL;
 		dry |= *letter == 'd';
-		if (find_form(*letter)->letter)
-			form = find_form(*letter);
+		if (find_mode(*letter)->letter)
+			mode = find_mode(*letter);
 	}
 	run->device = argv[optind];
-	if ((form->device && !run->device) || (run->device && argv[optind + 1]))
+	if ((mode->device && !run->device) || (run->device && argv[optind + 1]))
 		return NULL;
-	return dry && (form->run == make || form->run == reload) ? find_form('l') : form;
+	return dry && (mode->run == create_maps || mode->run == reload) ? find_mode('l') : mode;
 }
 
 int multipath_main(int argc, char **argv, FILE *out, FILE *errors)
@@ -268,18 +268,18 @@ int multipath_main(int argc, char **argv, FILE *out, FILE *errors)
 	struct multipath_view view = { 0 };
 	struct fault fault = { 0 };
 	int letter;
-	const struct form *form = parse(argc, argv, &run, &letter);
+	const struct mode *mode = parse(argc, argv, &run, &letter);
 	int result = 0;
 
-	if (!form) {
+	if (!mode) {
 		help(letter == 'h' ? out : errors);
 		return letter != 'h';
 	}
-	if (!form->alone)
+	if (!mode->standalone)
 		result = multipath_view_read(run.socket, &view, &fault);
 	run.view = &view;
 	if (result == 0)
-		result = form->run(&run, &fault);
+		result = mode->run(&run, &fault);
 	multipath_view_free(&view);
 	if (result < 0 && *fault.text)
 		fprintf(errors, "%s\n", fault.text);

@@ -30,7 +30,7 @@
  * wait in the listen backlog.
  */
 #define CONNECTIONS_MAX 300
-#define CONNECTIONS_OF_USERS 200 /* so that unprivileged clients cannot lock root out */
+#define UNPRIVILEGED_CONNECTIONS_MAX 200 /* so that unprivileged clients cannot lock root out */
 #define SEND_TIMEOUT_S 60        /* for clients that do not read their reply */
 #define SOCKETS_MAX 4
 
@@ -47,18 +47,18 @@ static bool is_root(int connection)
 	       peer.uid == 0;
 }
 
-static void *talk(void *owner)
+static void *connection_thread(void *owner)
 {
 	const int connection = (int)(intptr_t)owner;
 	const bool root = is_root(connection);
 	char *line;
 
 	while (wire_receive(connection, WIRE_COMMAND_MAX, &line) == 0) {
-		char *answer = command_answer(line, root, pathd_socket());
-		const int result = answer ? wire_send(connection, answer) : -ENOMEM;
+		char *reply = command_reply(line, root, pathd_socket());
+		const int result = reply ? wire_send(connection, reply) : -ENOMEM;
 
 		free(line);
-		free(answer);
+		free(reply);
 		if (result < 0)
 			break;
 	}
@@ -67,7 +67,7 @@ static void *talk(void *owner)
 	return NULL;
 }
 
-static void start_talk(int connection)
+static void start_connection_thread(int connection)
 {
 	const struct timeval timeout = { .tv_sec = SEND_TIMEOUT_S };
 	pthread_attr_t attributes;
@@ -78,23 +78,23 @@ static void start_talk(int connection)
 	pthread_attr_init(&attributes);
 	pthread_attr_setstacksize(&attributes, STACK_BYTES);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	if (pthread_create(&thread, &attributes, talk, (void *)(intptr_t)connection) != 0) {
+	if (pthread_create(&thread, &attributes, connection_thread, (void *)(intptr_t)connection) != 0) {
 		close(connection);
 		atomic_fetch_sub(&connections, 1);
 	}
 	pthread_attr_destroy(&attributes);
 }
 
-static void on_caller(int listener)
+static void on_connection(int listener)
 {
 	const int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
 
 	if (connection < 0)
 		usleep(10000); /* out of descriptors; wait for other connections to close */
-	else if (atomic_load(&connections) >= CONNECTIONS_OF_USERS && !is_root(connection))
+	else if (atomic_load(&connections) >= UNPRIVILEGED_CONNECTIONS_MAX && !is_root(connection))
 		close(connection);
 	else
-		start_talk(connection);
+		start_connection_thread(connection);
 }
 
 /* ---- the sockets ---- */
@@ -117,12 +117,12 @@ static int hold_lock(struct fault *fault)
 
 static int open_sockets(struct pollfd *sockets, struct fault *fault)
 {
-	const char *const only = wire_test_socket();
+	const char *const test_socket = wire_test_socket();
 	const int given = sd_listen_fds(1);
 	int count = 0;
 
-	if (only) {
-		sockets[count++].fd = wire_listen(only, fault);
+	if (test_socket) {
+		sockets[count++].fd = wire_listen(test_socket, fault);
 		return sockets[0].fd < 0 ? fault->code : count;
 	}
 	if (hold_lock(fault) < 0)
@@ -140,14 +140,14 @@ static int open_sockets(struct pollfd *sockets, struct fault *fault)
 int serve(struct fault *fault)
 {
 	struct pollfd polled[SOCKETS_MAX + 1];
-	sigset_t ends;
+	sigset_t stop_signals;
 	int count;
 
-	sigemptyset(&ends);
-	sigaddset(&ends, SIGTERM);
-	sigaddset(&ends, SIGINT);
-	pthread_sigmask(SIG_BLOCK, &ends, NULL);
-	polled[0].fd = signalfd(-1, &ends, SFD_CLOEXEC);
+	sigemptyset(&stop_signals);
+	sigaddset(&stop_signals, SIGTERM);
+	sigaddset(&stop_signals, SIGINT);
+	pthread_sigmask(SIG_BLOCK, &stop_signals, NULL);
+	polled[0].fd = signalfd(-1, &stop_signals, SFD_CLOEXEC);
 	count = open_sockets(polled + 1, fault);
 	if (count < 0)
 		return count;
@@ -164,7 +164,7 @@ int serve(struct fault *fault)
 			break;
 		for (int i = 1; i <= count && !full; i++)
 			if (polled[i].revents)
-				on_caller(polled[i].fd);
+				on_connection(polled[i].fd);
 	}
 	unlink(wire_test_socket() ? wire_test_socket() : WIRE_SOCKET_FILE);
 	return 0;

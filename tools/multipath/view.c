@@ -50,10 +50,10 @@ static struct multipath_map *map_of(struct multipath_view *view, const char *nam
  */
 static void add_maps(struct multipath_view *view)
 {
-	struct json_object *answer = view->answers[MULTIPATH_MAPS];
+	struct json_object *reply = view->answers[MULTIPATH_MAPS];
 
-	for (size_t i = 0; i < length_of(answer, "maps"); i++) {
-		struct json_object *map = element_of(answer, "maps", i);
+	for (size_t i = 0; i < length_of(reply, "maps"); i++) {
+		struct json_object *map = element_of(reply, "maps", i);
 
 		if (strcmp(text_of(map, "state"), "new") != 0)
 			view->maps[view->map_count++] =
@@ -61,7 +61,7 @@ static void add_maps(struct multipath_view *view)
 	}
 }
 
-static void join(struct multipath_view *view)
+static void link_paths(struct multipath_view *view)
 {
 	struct json_object *sessions = view->answers[MULTIPATH_SESSIONS];
 	struct json_object *session = NULL;
@@ -87,7 +87,7 @@ static void join(struct multipath_view *view)
 
 int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault)
 {
-	static const char *const methods[MULTIPATH_ANSWERS] = {
+	static const char *const methods[MULTIPATH_REPLY_COUNT] = {
 		[MULTIPATH_MAPS] = "ListMaps",
 		[MULTIPATH_PATHS] = "ListPaths",
 		[MULTIPATH_SESSIONS] = "ListSessions",
@@ -96,7 +96,7 @@ int multipath_view_read(const char *socket, struct multipath_view *out, struct f
 
 	*out = (struct multipath_view){ .sys = sys ? sys : "/sys" };
 	for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
-		if (pathd_ask(socket, methods[i], NULL, TIMEOUT_MS, &out->answers[i], fault) < 0) {
+		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->answers[i], fault) < 0) {
 			multipath_view_free(out);
 			return fault->code;
 		}
@@ -109,7 +109,7 @@ int multipath_view_read(const char *socket, struct multipath_view *out, struct f
 		return fault_set(fault, -ENOMEM, "out of memory");
 	}
 	add_maps(out);
-	join(out);
+	link_paths(out);
 	return 0;
 }
 

@@ -27,11 +27,11 @@ struct multipath_path {
 	const struct multipath_map *map; /* NULL if the path is in no map */
 };
 
-enum { MULTIPATH_MAPS, MULTIPATH_PATHS, MULTIPATH_SESSIONS, MULTIPATH_ANSWERS };
+enum { MULTIPATH_MAPS, MULTIPATH_PATHS, MULTIPATH_SESSIONS, MULTIPATH_REPLY_COUNT };
 
 struct multipath_view {
 	const char *sys; /* "/sys", or another directory in tests */
-	struct json_object *answers[MULTIPATH_ANSWERS];
+	struct json_object *answers[MULTIPATH_REPLY_COUNT];
 	struct multipath_map *maps;
 	size_t map_count;
 	struct multipath_path *paths; /* the paths of one map are adjacent */

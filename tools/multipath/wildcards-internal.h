@@ -15,7 +15,7 @@ void multipath_put_size(char *field, int64_t bytes);
 
 /** multipath_put_file - copy a sysfs attribute of @disk, or @fallback if it is unreadable. */
 void multipath_put_file(char *field, const struct multipath_view *view, const char *disk,
-			const char *file, const char *otherwise);
+			const char *file, const char *fallback);
 
 /**
  * multipath_priority - the priority as multipathd's "alua" prioritizer computes it; 1 without ALUA.

@@ -49,4 +49,4 @@ int64_t multipath_group_of(const struct multipath_path *path);
  *
  * Programs that call multipathd match these words.
  */
-const char *multipath_check(const struct multipath_path *path);
+const char *multipath_checker_state(const struct multipath_path *path);

@@ -53,10 +53,10 @@ const char *wire_test_socket(void)
 
 int wire_connect(struct fault *fault)
 {
-	const char *only = wire_test_socket();
-	int connection = connect_to(only ? only : WIRE_SOCKET_FILE);
+	const char *test_socket = wire_test_socket();
+	int connection = connect_to(test_socket ? test_socket : WIRE_SOCKET_FILE);
 
-	if (connection < 0 && !only)
+	if (connection < 0 && !test_socket)
 		connection = connect_to(WIRE_SOCKET);
 	if (connection < 0)
 		return fault_set(fault, connection, "cannot reach multipathd: %s",

@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* Copies one word to *to without its quotes. Returns the position after the word. */
-static const char *take_word(const char *from, char **to)
+static const char *copy_word(const char *from, char **to)
 {
 	bool quoted = false;
 
@@ -40,7 +40,7 @@ int words_split(const char *line, struct words *out)
 			return -E2BIG;
 		}
 		out->word[out->count++] = to;
-		line = take_word(line, &to);
+		line = copy_word(line, &to);
 	}
 }
 

@@ -17,7 +17,7 @@
 #include "json.h"
 #include "view.h"
 
-#define FOLDER "/etc/multipath"
+#define WWIDS_DIR "/etc/multipath"
 #define NAME "wwids"
 #define HEADING                                                                                    \
 	"# Multipath wwids, Version : 1.0\n"                                                       \
@@ -25,48 +25,48 @@
 	"# Valid WWIDs:\n"
 
 /* Opens the directory and locks it until it is closed, because commands can run concurrently. */
-static int open_folder(struct fault *fault)
+static int lock_dir(struct fault *fault)
 {
 	const char *test = getenv("MULTIPATH_FOLDER");
-	const char *folder = test ? test : FOLDER;
+	const char *dir = test ? test : WWIDS_DIR;
 	int fd = -1;
 
-	if (mkdir(folder, 0755) == 0 || errno == EEXIST)
-		fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (mkdir(dir, 0755) == 0 || errno == EEXIST)
+		fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd >= 0 && flock(fd, LOCK_EX) == 0)
 		return fd;
-	fault_set(fault, -errno, "%s: %s", folder, strerror(errno));
+	fault_set(fault, -errno, "%s: %s", dir, strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return fault->code;
 }
 
 /* Replaces the file with the output of @print, which may read the old file in @dir. */
-static int rewrite(void (*print)(int folder, const void *what, FILE *out), const void *what,
+static int rewrite(void (*print)(int dir, const void *what, FILE *out), const void *what,
 		   struct fault *fault)
 {
-	cleanup(closep) const int folder = open_folder(fault);
+	cleanup(closep) const int dir = lock_dir(fault);
 	cleanup(freep) char *text = NULL;
 	size_t length;
 	FILE *out;
 	int result;
 
-	if (folder < 0)
-		return folder;
+	if (dir < 0)
+		return dir;
 	out = open_memstream(&text, &length);
 	if (!out)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	print(folder, what, out);
+	print(dir, what, out);
 	if (fclose(out) != 0)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	result = whole_file_write(folder, NAME ".new", NAME, text, 0600);
+	result = whole_file_write(dir, NAME ".new", NAME, text, 0600);
 	return result < 0 ? fault_set(fault, result, NAME ": %s", strerror(-result)) : 0;
 }
 
 /* Copies all lines except that of @wwid. Returns true if @wwid was listed. */
-static bool copy_others(int folder, const char *wwid, FILE *out)
+static bool copy_other_lines(int dir, const char *wwid, FILE *out)
 {
-	const int fd = openat(folder, NAME, O_RDONLY | O_CLOEXEC);
+	const int fd = openat(dir, NAME, O_RDONLY | O_CLOEXEC);
 	cleanup(fclosep) FILE *old = fd >= 0 ? fdopen(fd, "r") : NULL;
 	const size_t length = strlen(wwid);
 	bool found = false;
@@ -89,11 +89,11 @@ struct change {
 	bool *changed;
 };
 
-static void print_changed(int folder, const void *what, FILE *out)
+static void print_changed(int dir, const void *what, FILE *out)
 {
 	const struct change *change = what;
 
-	*change->changed = copy_others(folder, change->wwid, out) != change->known;
+	*change->changed = copy_other_lines(dir, change->wwid, out) != change->known;
 	if (change->known)
 		fprintf(out, "/%s/\n", change->wwid);
 }
@@ -103,7 +103,7 @@ int wwids_set(const char *wwid, bool known, bool *changed, struct fault *fault)
 	return rewrite(print_changed, &(struct change){ wwid, known, changed }, fault);
 }
 
-static void print_present(int folder, const void *what, FILE *out)
+static void print_present(int dir, const void *what, FILE *out)
 {
 	const struct multipath_view *view = what;
 

@@ -15,8 +15,8 @@
 
 #include "record-internal.h"
 
-#define FOLDER_MODE 0700 /* the records contain secrets */
-#define NODE_FOLDER "%s,%s,%s"
+#define DIR_MODE 0700 /* the records contain secrets */
+#define NODE_DIR "%s,%s,%s"
 
 /* Returns the value of @key if it is usable as a path component, or NULL with @fault set. */
 static const char *name_of(const struct record *record, const char *key, struct fault *fault)
@@ -45,7 +45,7 @@ static char *node_path(const struct record *record, struct fault *fault)
 	if (strcmp(tag, "-1") == 0)
 		length = asprintf(&path, "nodes/%s/%s,%s", target, address, port);
 	else
-		length = asprintf(&path, "nodes/%s/" NODE_FOLDER "/%s", target, address, port, tag,
+		length = asprintf(&path, "nodes/%s/" NODE_DIR "/%s", target, address, port, tag,
 				  iface);
 	if (length < 0)
 		fault_set(fault, -ENOMEM, "no memory");
@@ -104,7 +104,7 @@ static char *link_path(const struct record *record)
 	if (record->kind != RECORD_NODE || strcmp(tag, "-1") == 0 ||
 	    (!found && strcmp(type, "static") != 0))
 		return NULL;
-	if (asprintf(&path, "%s%s%s%s%s/%s," NODE_FOLDER ",%s", type, found ? "/" : "",
+	if (asprintf(&path, "%s%s%s%s%s/%s," NODE_DIR ",%s", type, found ? "/" : "",
 		     found ? record_get(record, "node.discovery_address") : "", found ? "," : "",
 		     found ? record_get(record, "node.discovery_port") : "",
 		     record_get(record, "node.name"), record_get(record, "node.conn[0].address"),
@@ -118,17 +118,17 @@ static char *link_path(const struct record *record)
  * Creates the parent directories of @path. Older open-iscsi versions stored a file where newer ones
  * have a directory. With @replace, such a file is removed; the caller then writes the record again.
  */
-static int make_folders(int folder, char *path, bool replace)
+static int make_parent_dirs(int dir, char *path, bool replace)
 {
 	for (char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
 		struct stat status;
 		int code;
 
 		*slash = '\0';
-		if (replace && fstatat(folder, path, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+		if (replace && fstatat(dir, path, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
 		    S_ISREG(status.st_mode))
-			unlinkat(folder, path, 0);
-		code = mkdirat(folder, path, FOLDER_MODE) < 0 && errno != EEXIST ? -errno : 0;
+			unlinkat(dir, path, 0);
+		code = mkdirat(dir, path, DIR_MODE) < 0 && errno != EEXIST ? -errno : 0;
 		*slash = '/';
 		if (code < 0)
 			return code;
@@ -137,18 +137,18 @@ static int make_folders(int folder, char *path, bool replace)
 }
 
 /* Removes the file and any parents that become empty, except top-level ones such as nodes/. */
-static int remove_file(int folder, const char *path)
+static int remove_file(int dir, const char *path)
 {
 	cleanup(freep) char *name = strdup(path);
 	char *slash;
 
 	if (!name)
 		return -ENOMEM;
-	if (unlinkat(folder, name, 0) < 0)
+	if (unlinkat(dir, name, 0) < 0)
 		return -errno;
 	while ((slash = strrchr(name, '/')) && memchr(name, '/', (size_t)(slash - name))) {
 		*slash = '\0';
-		if (unlinkat(folder, name, AT_REMOVEDIR) < 0)
+		if (unlinkat(dir, name, AT_REMOVEDIR) < 0)
 			break;
 	}
 	return 0;
@@ -157,40 +157,40 @@ static int remove_file(int folder, const char *path)
 /*
  * The temporary file is outside the record subdirectories, so that it is not mistaken for a record.
  */
-static int write_file(int folder, char *path, const char *text)
+static int write_file(int dir, char *path, const char *text)
 {
-	const int code = make_folders(folder, path, true);
-	char fresh[32];
+	const int code = make_parent_dirs(dir, path, true);
+	char temporary[32];
 
-	snprintf(fresh, sizeof(fresh), ".record-%d", (int)getpid());
-	return code < 0 ? code : whole_file_write(folder, fresh, path, text, 0600);
+	snprintf(temporary, sizeof(temporary), ".record-%d", (int)getpid());
+	return code < 0 ? code : whole_file_write(dir, temporary, path, text, 0600);
 }
 
-static int open_folder(const char *folder, struct fault *fault)
+static int open_dir(const char *dir, struct fault *fault)
 {
-	const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	return fd < 0 ? fault_set(fault, -errno, "%s: %m", folder) : fd;
+	return fd < 0 ? fault_set(fault, -errno, "%s: %m", dir) : fd;
 }
 
 /*
  * Errors are ignored: the link only helps iscsiadm's searches, and the record is valid without it.
  */
-static void make_link(int at, const char *folder, const struct record *record)
+static void make_link(int at, const char *dir, const struct record *record)
 {
 	cleanup(freep) char *path = link_path(record);
 	cleanup(freep) char *to = NULL;
 	const char *end = strrchr(record->path, '/');
 
 	if (!path ||
-	    asprintf(&to, "%s/%.*s", folder, (int)(end - record->path), record->path) < 0 ||
-	    make_folders(at, path, false) < 0)
+	    asprintf(&to, "%s/%.*s", dir, (int)(end - record->path), record->path) < 0 ||
+	    make_parent_dirs(at, path, false) < 0)
 		return;
 	unlinkat(at, path, 0);
 	(void)!symlinkat(to, at, path);
 }
 
-int record_succeed(struct record *record, const struct record *before)
+int record_supersede(struct record *record, const struct record *before)
 {
 	char *path = before->path ? strdup(before->path) : NULL;
 
@@ -201,7 +201,7 @@ int record_succeed(struct record *record, const struct record *before)
 	return 0;
 }
 
-int record_save(const char *folder, struct record *record, struct fault *fault)
+int record_save(const char *dir, struct record *record, struct fault *fault)
 {
 	cleanup(freep) char *path = record_path(record, fault);
 	cleanup(freep) char *text = path ? record_format(record, RECORD_FILE) : NULL;
@@ -212,17 +212,17 @@ int record_save(const char *folder, struct record *record, struct fault *fault)
 		return fault ? fault->code : -EINVAL;
 	if (!text)
 		return fault_set(fault, -ENOMEM, "no memory");
-	at = open_folder(folder, fault);
+	at = open_dir(dir, fault);
 	if (at < 0)
 		return at;
 	code = write_file(at, path, text);
 	if (code < 0)
-		return fault_set(fault, code, "%s/%s: %s", folder, path, strerror(-code));
+		return fault_set(fault, code, "%s/%s: %s", dir, path, strerror(-code));
 	if (record->path && strcmp(record->path, path) != 0)
 		remove_file(at, record->path);
 	free(record->path);
 	record->path = take(path);
-	make_link(at, folder, record);
+	make_link(at, dir, record);
 	return 0;
 }
 
@@ -233,9 +233,9 @@ int record_save(const char *folder, struct record *record, struct fault *fault)
 static void remove_links(int at, const char *path)
 {
 	const char *name = strrchr(path, '/');
-	cleanup(freep) char *beside = strndup(path, (size_t)(name - path));
-	const int fd = beside && strcmp(name, "/st_config") == 0 ?
-			       openat(at, beside, O_RDONLY | O_DIRECTORY | O_CLOEXEC) :
+	cleanup(freep) char *parent = strndup(path, (size_t)(name - path));
+	const int fd = parent && strcmp(name, "/st_config") == 0 ?
+			       openat(at, parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC) :
 			       -1;
 	DIR *links = fd < 0 ? NULL : fdopendir(fd);
 	const struct dirent *entry;
@@ -247,12 +247,12 @@ static void remove_links(int at, const char *path)
 		closedir(links);
 }
 
-int record_delete(const char *folder, const struct record *record, struct fault *fault)
+int record_delete(const char *dir, const struct record *record, struct fault *fault)
 {
 	cleanup(freep) char *path =
 		record->path ? strdup(record->path) : record_path(record, fault);
 	cleanup(freep) char *link = link_path(record);
-	cleanup(closep) int at = path ? open_folder(folder, fault) : -1;
+	cleanup(closep) int at = path ? open_dir(dir, fault) : -1;
 	int code;
 
 	if (at < 0)
@@ -261,7 +261,7 @@ int record_delete(const char *folder, const struct record *record, struct fault 
 		remove_links(at, path);
 	code = remove_file(at, path);
 	if (code < 0)
-		return fault_set(fault, code, "%s/%s: %s", folder, path, strerror(-code));
+		return fault_set(fault, code, "%s/%s: %s", dir, path, strerror(-code));
 	if (link)
 		remove_file(at, link);
 	return 0;

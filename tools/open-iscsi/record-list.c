@@ -21,12 +21,12 @@
  * For each kind of record: its subdirectory, how deeply its files can be nested there, and a key
  * that it must have.
  */
-static const struct place {
-	const char *folder;
+static const struct layout {
+	const char *dir;
 	unsigned int depth;
-	const char *must_have;
-	const char *only; /* required file name; NULL accepts any name */
-} places[] = {
+	const char *required_key;
+	const char *file_name; /* required file name; NULL accepts any name */
+} layouts[] = {
 	[RECORD_NODE] = { "nodes", 2, "node.conn[0].address", NULL },
 	[RECORD_SENDTARGETS] = { "send_targets", 1, "discovery.sendtargets.address", "st_config" },
 	[RECORD_IFACE] = { "ifaces", 0, "iface.iscsi_ifacename", NULL },
@@ -55,7 +55,7 @@ static int add_record(struct record_list *list, struct record *record)
 	return 0;
 }
 
-static int add_complaint(struct record_list *list, const char *path, const char *text)
+static int add_error(struct record_list *list, const char *path, const char *text)
 {
 	char **complaints =
 		reallocarray(list->complaints, list->complaint_count + 1, sizeof(*complaints));
@@ -101,12 +101,12 @@ static int read_record(int at, const char *path, enum record_kind kind, struct r
 		fault_set(&fault, code, "%s", strerror(-code));
 	else
 		code = record_parse(kind, text, &record, &fault);
-	if (code == 0 && record_get(record, places[kind].must_have)[0] == '\0')
-		code = fault_set(&fault, -EINVAL, "has no %s", places[kind].must_have);
+	if (code == 0 && record_get(record, layouts[kind].required_key)[0] == '\0')
+		code = fault_set(&fault, -EINVAL, "has no %s", layouts[kind].required_key);
 	if (code == -ENOMEM)
 		return code;
 	if (code < 0)
-		return add_complaint(list, path, fault.text);
+		return add_error(list, path, fault.text);
 	record->path = strdup(path);
 	code = record->path ? add_record(list, record) : -ENOMEM;
 	if (code == 0)
@@ -114,25 +114,25 @@ static int read_record(int at, const char *path, enum record_kind kind, struct r
 	return code;
 }
 
-static int read_place(int at, const char *path, enum record_kind kind, unsigned int depth,
+static int read_directory(int at, const char *path, enum record_kind kind, unsigned int depth,
 		      struct record_list *list);
 
-static int read_entry(int at, const char *folder, const char *name, enum record_kind kind,
+static int read_entry(int at, const char *dir, const char *name, enum record_kind kind,
 		      unsigned int depth, struct record_list *list)
 {
-	const char *only = places[kind].only;
+	const char *file_name = layouts[kind].file_name;
 	cleanup(freep) char *path = NULL;
 	struct stat status;
 
-	if (asprintf(&path, "%s/%s", folder, name) < 0) {
+	if (asprintf(&path, "%s/%s", dir, name) < 0) {
 		path = NULL;
 		return -ENOMEM;
 	}
 	if (fstatat(at, path, &status, AT_SYMLINK_NOFOLLOW) < 0)
 		return 0;
 	if (S_ISDIR(status.st_mode))
-		return depth > 0 ? read_place(at, path, kind, depth - 1, list) : 0;
-	if (!S_ISREG(status.st_mode) || (only && depth == 0 && strcmp(name, only) != 0))
+		return depth > 0 ? read_directory(at, path, kind, depth - 1, list) : 0;
+	if (!S_ISREG(status.st_mode) || (file_name && depth == 0 && strcmp(name, file_name) != 0))
 		return 0;
 	return read_record(at, path, kind, list);
 }
@@ -144,16 +144,16 @@ static void free_entries(struct dirent **entries, int count)
 	free(entries);
 }
 
-static int is_shown(const struct dirent *entry)
+static int is_visible(const struct dirent *entry)
 {
 	return entry->d_name[0] != '.';
 }
 
-static int read_place(int at, const char *path, enum record_kind kind, unsigned int depth,
+static int read_directory(int at, const char *path, enum record_kind kind, unsigned int depth,
 		      struct record_list *list)
 {
 	struct dirent **entries = NULL;
-	const int count = scandirat(at, path, &entries, is_shown, alphasort);
+	const int count = scandirat(at, path, &entries, is_visible, alphasort);
 	int code = 0;
 
 	if (count < 0)
@@ -164,44 +164,44 @@ static int read_place(int at, const char *path, enum record_kind kind, unsigned 
 	return code;
 }
 
-int record_list_read(const char *folder, enum record_kind kind, struct record_list *out,
+int record_list_read(const char *dir, enum record_kind kind, struct record_list *out,
 		     struct fault *fault)
 {
-	cleanup(closep) int at = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	cleanup(closep) int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int code = at < 0 ? -errno : 0;
 
 	*out = (struct record_list){ 0 };
 	if (code == 0)
-		code = read_place(at, places[kind].folder, kind, places[kind].depth, out);
+		code = read_directory(at, layouts[kind].dir, kind, layouts[kind].depth, out);
 	if (code < 0 && code != -ENOENT)
-		return fault_set(fault, code, "%s/%s: %s", folder, places[kind].folder,
+		return fault_set(fault, code, "%s/%s: %s", dir, layouts[kind].dir,
 				 strerror(-code));
 	return 0;
 }
 
-int record_lock(const char *folder, struct fault *fault)
+int record_lock(const char *dir, struct fault *fault)
 {
 	cleanup(closep) int fd = -1;
 
-	if (mkdir(folder, 0755) < 0 && errno != EEXIST)
-		return fault_set(fault, -errno, "%s: %m", folder);
-	fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (mkdir(dir, 0755) < 0 && errno != EEXIST)
+		return fault_set(fault, -errno, "%s: %m", dir);
+	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || flock(fd, LOCK_EX) < 0)
-		return fault_set(fault, -errno, "%s: %m", folder);
+		return fault_set(fault, -errno, "%s: %m", dir);
 	return take_fd(&fd);
 }
 
-static bool has_entries(const char *root, const char *folder, const char *place)
+static bool has_entries(const char *root, const char *dir, const char *layout)
 {
 	cleanup(freep) char *path = NULL;
 	struct dirent **entries = NULL;
 	int count;
 
-	if (asprintf(&path, "%s%s/%s", root, folder, place) < 0) {
+	if (asprintf(&path, "%s%s/%s", root, dir, layout) < 0) {
 		path = NULL;
 		return false;
 	}
-	count = scandir(path, &entries, is_shown, NULL);
+	count = scandir(path, &entries, is_visible, NULL);
 	if (count < 0)
 		return errno == EACCES; /* the later read will report the error */
 	free_entries(entries, count);
@@ -212,17 +212,17 @@ static bool has_entries(const char *root, const char *folder, const char *place)
  * Node records take precedence, because a package upgrade that moves them leaves directories and
  * example interface records behind.
  */
-char *record_folder(const char *root)
+char *record_directory(const char *root)
 {
-	static const char *const folders[] = { "/etc/iscsi", "/var/lib/iscsi" };
+	static const char *const dirs[] = { "/etc/iscsi", "/var/lib/iscsi" };
 	const char *found = NULL;
 	char *path = NULL;
 
-	for (size_t i = 0; !found && i < ARRAY_SIZE(places); i++)
-		for (size_t k = 0; !found && k < ARRAY_SIZE(folders); k++)
-			if (has_entries(root, folders[k], places[i].folder))
-				found = folders[k];
+	for (size_t i = 0; !found && i < ARRAY_SIZE(layouts); i++)
+		for (size_t k = 0; !found && k < ARRAY_SIZE(dirs); k++)
+			if (has_entries(root, dirs[k], layouts[i].dir))
+				found = dirs[k];
 	if (!found)
-		found = has_entries(root, folders[1], "") ? folders[1] : folders[0];
+		found = has_entries(root, dirs[1], "") ? dirs[1] : dirs[0];
 	return asprintf(&path, "%s%s", root, found) < 0 ? NULL : path;
 }

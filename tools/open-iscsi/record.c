@@ -39,23 +39,23 @@ void record_freep(struct record **record)
 }
 
 /* Returns the index of the key in open-iscsi's order, or the number of keys if it is unknown. */
-static size_t key_place(enum record_kind kind, const char *name)
+static size_t key_index(enum record_kind kind, const char *name)
 {
 	size_t count;
 	const struct record_key *keys = record_keys(kind, &count);
-	size_t place = 0;
+	size_t position = 0;
 
-	while (place < count && strcmp(keys[place].name, name) != 0)
-		place++;
-	return place;
+	while (position < count && strcmp(keys[position].name, name) != 0)
+		position++;
+	return position;
 }
 
-bool record_knows(enum record_kind kind, const char *key)
+bool record_is_valid_key(enum record_kind kind, const char *key)
 {
 	size_t count;
 
 	record_keys(kind, &count);
-	return key_place(kind, key) < count;
+	return key_index(kind, key) < count;
 }
 
 static struct record_line *find_line(const struct record *record, const char *key)
@@ -71,11 +71,11 @@ const char *record_get(const struct record *record, const char *key)
 	const struct record_line *line = find_line(record, key);
 	size_t count;
 	const struct record_key *keys = record_keys(record->kind, &count);
-	const size_t place = key_place(record->kind, key);
+	const size_t position = key_index(record->kind, key);
 
 	if (line)
 		return line->value;
-	return place < count ? keys[place].value : "";
+	return position < count ? keys[position].value : "";
 }
 
 static void remove_line(struct record *record, struct record_line *line)
@@ -89,15 +89,15 @@ static void remove_line(struct record *record, struct record_line *line)
 }
 
 /* A new line goes after the lines of earlier keys, and after any unknown keys that follow those. */
-static size_t line_place(const struct record *record, const char *key)
+static size_t insert_position(const struct record *record, const char *key)
 {
-	const size_t place = key_place(record->kind, key);
+	const size_t position = key_index(record->kind, key);
 	size_t at = 0;
 
 	for (size_t i = 0; i < record->count; i++)
-		if (key_place(record->kind, record->lines[i].key) <= place)
+		if (key_index(record->kind, record->lines[i].key) <= position)
 			at = i + 1;
-	while (at < record->count && !record_knows(record->kind, record->lines[at].key))
+	while (at < record->count && !record_is_valid_key(record->kind, record->lines[at].key))
 		at++;
 	return at;
 }
@@ -157,7 +157,7 @@ static int put_value(struct record *record, const char *key, const char *value, 
 		line->value = take(copy);
 		return 0;
 	}
-	code = insert_line(record, append ? record->count : line_place(record, key), key, copy);
+	code = insert_line(record, append ? record->count : insert_position(record, key), key, copy);
 	if (code == 0)
 		(void)take(copy);
 	return code;
@@ -165,7 +165,7 @@ static int put_value(struct record *record, const char *key, const char *value, 
 
 int record_set(struct record *record, const char *key, const char *value, struct fault *fault)
 {
-	if (!record_knows(record->kind, key))
+	if (!record_is_valid_key(record->kind, key))
 		return fault_set(fault, -EINVAL, "%s: no such key of open-iscsi's", key);
 	if (strpbrk(value, "\r\n"))
 		return fault_set(fault, -EINVAL, "%s: must be a single line", key);
@@ -190,7 +190,7 @@ struct record *record_new(enum record_kind kind)
 }
 
 /* Parses one line, modifying it in place. Returns 0 also for comments and other ignored lines. */
-static int take_line(struct record *record, char *line, bool known_only)
+static int parse_line(struct record *record, char *line, bool known_only)
 {
 	char *value;
 
@@ -200,7 +200,7 @@ static int take_line(struct record *record, char *line, bool known_only)
 		return 0;
 	*value++ = '\0';
 	line[strcspn(line, " \t")] = '\0';
-	if (line[0] == '\0' || (known_only && !record_knows(record->kind, line)))
+	if (line[0] == '\0' || (known_only && !record_is_valid_key(record->kind, line)))
 		return 0;
 	return put_value(record, line, value, !known_only);
 }
@@ -216,7 +216,7 @@ int record_parse(enum record_kind kind, const char *text, struct record **out, s
 		return fault_set(fault, -ENOMEM, "no memory");
 	record->kind = kind;
 	while ((line = strsep(&rest, "\r\n")))
-		if (take_line(record, line, false) < 0)
+		if (parse_line(record, line, false) < 0)
 			return fault_set(fault, -ENOMEM, "no memory");
 	if (record->count == 0)
 		return fault_set(fault, -EINVAL, "has no line KEY = VALUE");
@@ -233,7 +233,7 @@ int record_read_defaults(struct record *record, const char *path, struct fault *
 	if (!file)
 		return errno == ENOENT ? 0 : fault_set(fault, -errno, "%s: %m", path);
 	while (getline(&line, &size, file) > 0)
-		if (take_line(record, line, true) < 0)
+		if (parse_line(record, line, true) < 0)
 			return fault_set(fault, -ENOMEM, "%s: no memory", path);
 	return 0;
 }
@@ -262,7 +262,7 @@ static void print_all(FILE *out, const struct record *record, enum record_view v
 	for (size_t i = 0; i < count; i++)
 		print_line(out, keys[i].name, record_get(record, keys[i].name), view);
 	for (size_t i = 0; i < record->count; i++)
-		if (!record_knows(record->kind, record->lines[i].key))
+		if (!record_is_valid_key(record->kind, record->lines[i].key))
 			print_line(out, record->lines[i].key, record->lines[i].value, view);
 }
 

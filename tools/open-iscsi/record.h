@@ -56,7 +56,7 @@ int record_read_defaults(struct record *record, const char *path, struct fault *
 enum record_kind record_kind(const struct record *record);
 
 /** record_is_valid_key - whether @kind has this key. iscsiadm rejects other keys with status 7. */
-bool record_knows(enum record_kind kind, const char *key);
+bool record_is_valid_key(enum record_kind kind, const char *key);
 
 /**
  * record_get - return the value of @key, for example "node.session.auth.username".
@@ -103,7 +103,7 @@ struct record_list {
  * @dir: see record_directory()
  * @out: release it with record_list_free(), even after an error
  */
-int record_list_read(const char *folder, enum record_kind kind, struct record_list *out,
+int record_list_read(const char *dir, enum record_kind kind, struct record_list *out,
 		     struct fault *fault);
 void record_list_free(struct record_list *list); /* also usable with cleanup() */
 
@@ -122,7 +122,7 @@ void record_list_free(struct record_list *list); /* also usable with cleanup() *
  * Returns 0, -EINVAL (a key is empty or not valid in a file name), or the errno of a file
  * operation.
  */
-int record_save(const char *folder, struct record *record, struct fault *fault);
+int record_save(const char *dir, struct record *record, struct fault *fault);
 
 /**
  * record_supersede - make the new @record replace @before, whose file is removed when @record is
@@ -130,7 +130,7 @@ int record_save(const char *folder, struct record *record, struct fault *fault);
  *
  * Returns 0 or -ENOMEM.
  */
-int record_succeed(struct record *record, const struct record *before);
+int record_supersede(struct record *record, const struct record *before);
 
 /**
  * record_delete - remove a record's file, its symlink and any directories that become empty.
@@ -138,7 +138,7 @@ int record_succeed(struct record *record, const struct record *before);
  * For a discovery portal, this removes its symlinks but not the nodes that it discovered, which
  * have its address in node.discovery_address. Returns 0, -ENOENT, or the errno of a file operation.
  */
-int record_delete(const char *folder, const struct record *record, struct fault *fault);
+int record_delete(const char *dir, const struct record *record, struct fault *fault);
 
 /**
  * record_lock - lock the records against other pathd programs for a read-modify-write sequence.
@@ -146,7 +146,7 @@ int record_delete(const char *folder, const struct record *record, struct fault 
  * Creates the directory if necessary. Returns a file descriptor, whose close() releases the lock,
  * or a negative errno.
  */
-int record_lock(const char *folder, struct fault *fault);
+int record_lock(const char *dir, struct fault *fault);
 
 /**
  * record_directory - find open-iscsi's record directory: /etc/iscsi (Debian) or /var/lib/iscsi.
@@ -156,4 +156,4 @@ int record_lock(const char *folder, struct fault *fault);
  * neither has records, picks /var/lib/iscsi unless it is empty or missing. Returns a string that
  * the caller frees, or NULL if out of memory.
  */
-char *record_folder(const char *root);
+char *record_directory(const char *root);

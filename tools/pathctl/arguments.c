@@ -40,7 +40,7 @@ static const struct option_spec *find_in(const struct option_spec *options, cons
 	return NULL;
 }
 
-static enum status refuse(const struct noun *noun, const struct verb *verb, FILE *errors,
+static enum status reject_argument(const struct noun *noun, const struct verb *verb, FILE *errors,
 			  const char *subject, const char *reason)
 {
 	fprintf(errors, "pathctl: %s: %s\n", subject, reason);
@@ -71,18 +71,18 @@ static enum status read_option(const struct noun *noun, const struct verb *verb,
 	if (!spec)
 		spec = find_in(global_options, name, length);
 	if (!spec)
-		return refuse(noun, verb, errors, text, "no such option");
+		return reject_argument(noun, verb, errors, text, "no such option");
 	if (spec->value && !value) {
 		if (*at + 1 == count)
-			return refuse(noun, verb, errors, text, "a value must follow");
+			return reject_argument(noun, verb, errors, text, "a value must follow");
 		value = given[++*at];
 	} else if (!spec->value && value) {
-		return refuse(noun, verb, errors, text, "takes no value");
+		return reject_argument(noun, verb, errors, text, "takes no value");
 	}
 	if (!spec->many && arguments_flag(out, spec->name))
-		return refuse(noun, verb, errors, text, "given twice");
+		return reject_argument(noun, verb, errors, text, "given twice");
 	if (out->option_count == OPTIONS_MAX)
-		return refuse(noun, verb, errors, text, "too many options");
+		return reject_argument(noun, verb, errors, text, "too many options");
 	out->options[out->option_count].spec = spec;
 	out->options[out->option_count++].value = value ? value : "";
 	return STATUS_DONE;
@@ -109,8 +109,8 @@ enum status arguments_parse(const struct noun *noun, const struct verb *verb,
 	if (arguments_flag(out, "help"))
 		return STATUS_DONE;
 	if (out->word_count < verb->least)
-		return refuse(noun, verb, errors, verb->words, "something is missing");
+		return reject_argument(noun, verb, errors, verb->words, "something is missing");
 	if (out->word_count > verb->most)
-		return refuse(noun, verb, errors, words[verb->most], "not expected here");
+		return reject_argument(noun, verb, errors, words[verb->most], "not expected here");
 	return STATUS_DONE;
 }

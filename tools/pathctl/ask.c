@@ -16,9 +16,9 @@
 
 #define INTERFACE "org.pathd."
 #define SERVICE "org.varlink.service."
-#define ALIVE_WITHIN_S 3u /* our own limit for a reply that involves no target or disk */
+#define LIVENESS_TIMEOUT_S 3u /* our own limit for a reply that involves no target or disk */
 
-static void say(struct context *context, const char *hint, const char *format, va_list arguments)
+static void print_error(struct context *context, const char *hint, const char *format, va_list arguments)
 {
 	char text[1024];
 
@@ -38,22 +38,22 @@ enum status complain(struct context *context, const char *hint, const char *form
 	va_list arguments;
 
 	va_start(arguments, format);
-	say(context, hint, format, arguments);
+	print_error(context, hint, format, arguments);
 	va_end(arguments);
 	return STATUS_FAILED;
 }
 
-enum status misuse(struct context *context, const char *hint, const char *format, ...)
+enum status usage_error(struct context *context, const char *hint, const char *format, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, format);
-	say(context, hint, format, arguments);
+	print_error(context, hint, format, arguments);
 	va_end(arguments);
 	return STATUS_USAGE;
 }
 
-enum status complain_about_connection(struct context *context, const struct fault *fault)
+enum status report_connection_error(struct context *context, const struct fault *fault)
 {
 	context->error = -fault->code;
 	complain(context, cause_row(fault)->remedy, "%s", fault->text);
@@ -67,11 +67,11 @@ static enum status connect_once(struct context *context)
 	if (context->client || client_open(context->socket_path, (int)context->timeout_s * 1000,
 					   &context->client, &fault) == 0)
 		return STATUS_DONE;
-	return complain_about_connection(context, &fault);
+	return report_connection_error(context, &fault);
 }
 
 /* Reports an invalid parameter by name, with the allowed values. */
-static enum status complain_about_parameter(struct context *context, struct json_object *parameters)
+static enum status report_invalid_parameter(struct context *context, struct json_object *parameters)
 {
 	const char *reason = text_of(parameters, "reason");
 	const char *allowed = text_of(parameters, "allowed");
@@ -84,7 +84,7 @@ static enum status complain_about_parameter(struct context *context, struct json
 			point ? point + 1 : parameter, *reason ? reason : "is not accepted");
 }
 
-enum status complain_about_error(struct context *context, const char *error,
+enum status report_daemon_error(struct context *context, const char *error,
 				 struct json_object *parameters)
 {
 	const char *what = text_of(parameters, "what");
@@ -92,7 +92,7 @@ enum status complain_about_error(struct context *context, const char *error,
 	const char *hint = text_of(parameters, "hint");
 
 	if (strcmp(error, SERVICE "InvalidParameter") == 0)
-		return complain_about_parameter(context, parameters);
+		return report_invalid_parameter(context, parameters);
 	if (strncmp(error, SERVICE, strlen(SERVICE)) == 0)
 		return complain(context,
 				"pathctl and pathd may be of different versions: `pathctl doctor`",
@@ -114,19 +114,19 @@ static int errno_of(const char *error, struct json_object *parameters)
 	return (int)number_of(parameters, "code");
 }
 
-static bool answers_others(const struct context *context)
+static bool daemon_is_responsive(const struct context *context)
 {
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	struct client *client = NULL;
 	struct fault fault = { 0 };
-	const int timeout_ms = (int)MIN_OF(context->timeout_s, ALIVE_WITHIN_S) * 1000;
-	const bool answers = client_open(context->socket_path, timeout_ms, &client, &fault) == 0 &&
+	const int timeout_ms = (int)MIN_OF(context->timeout_s, LIVENESS_TIMEOUT_S) * 1000;
+	const bool responds = client_open(context->socket_path, timeout_ms, &client, &fault) == 0 &&
 			     client_send(client, SERVICE "GetInfo", NULL, false, &fault) == 0 &&
-			     client_receive(client, timeout_ms, &answer, &fault) == 0;
+			     client_receive(client, timeout_ms, &reply, &fault) == 0;
 
-	json_object_put(answer);
+	json_object_put(reply);
 	client_close(client);
-	return answers;
+	return responds;
 }
 
 /*
@@ -134,10 +134,10 @@ static bool answers_others(const struct context *context)
  * although the daemon is healthy and the login has not failed, so check whether the daemon responds
  * on another connection.
  */
-static enum status complain_about_silence(struct context *context, const struct fault *fault)
+static enum status report_no_reply(struct context *context, const struct fault *fault)
 {
-	if (fault->code != -ETIMEDOUT || !answers_others(context))
-		return complain_about_connection(context, fault);
+	if (fault->code != -ETIMEDOUT || !daemon_is_responsive(context))
+		return report_connection_error(context, fault);
 	context->error = ETIMEDOUT;
 	return complain(context, "`pathctl status` shows how far it is; --timeout SECONDS waits longer",
 			"pathd is still at it after %u seconds, and may yet do it", context->timeout_s);
@@ -147,29 +147,29 @@ static enum status complain_about_silence(struct context *context, const struct 
 static enum status receive(struct context *context, int timeout_ms, struct json_object **parameters,
 			   bool *continues)
 {
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	struct fault fault = { 0 };
 	const char *error;
 	enum status status = STATUS_DONE;
 
-	if (client_receive(context->client, timeout_ms, &answer, &fault) < 0)
-		return complain_about_silence(context, &fault);
-	error = text_of(answer, "error");
-	*parameters = json_object_get(member_of(answer, "parameters"));
-	*continues = flag_of(answer, "continues");
+	if (client_receive(context->client, timeout_ms, &reply, &fault) < 0)
+		return report_no_reply(context, &fault);
+	error = text_of(reply, "error");
+	*parameters = json_object_get(member_of(reply, "parameters"));
+	*continues = flag_of(reply, "continues");
 	if (*error) {
 		if (context->json)
-			print_json(context->screen.out, answer);
+			print_json(context->screen.out, reply);
 		context->error = errno_of(error, *parameters);
-		status = complain_about_error(context, error, *parameters);
+		status = report_daemon_error(context, error, *parameters);
 		json_object_put(*parameters);
 		*parameters = NULL;
 	}
-	json_object_put(answer);
+	json_object_put(reply);
 	return status;
 }
 
-static enum status begin(struct context *context, const char *method,
+static enum status send_call(struct context *context, const char *method,
 			 struct json_object *parameters, bool more)
 {
 	struct fault fault = { 0 };
@@ -183,35 +183,35 @@ static enum status begin(struct context *context, const char *method,
 	snprintf(name, sizeof(name), INTERFACE "%s", method);
 	if (client_send(context->client, name, parameters, more, &fault) == 0)
 		return STATUS_DONE;
-	return complain_about_connection(context, &fault);
+	return report_connection_error(context, &fault);
 }
 
 enum status ask(struct context *context, const char *method, struct json_object *parameters,
-		struct json_object **answer)
+		struct json_object **reply)
 {
-	enum status status = begin(context, method, parameters, false);
+	enum status status = send_call(context, method, parameters, false);
 	bool continues;
 
 	if (status == STATUS_DONE)
-		status = receive(context, (int)context->timeout_s * 1000, answer, &continues);
+		status = receive(context, (int)context->timeout_s * 1000, reply, &continues);
 	return status;
 }
 
 enum status follow(struct context *context, const char *method, struct json_object *parameters,
-		   bool (*on_answer)(struct context *context, struct json_object *answer,
+		   bool (*on_reply)(struct context *context, struct json_object *reply,
 				     void *owner),
 		   void *owner)
 {
-	enum status status = begin(context, method, parameters, true);
+	enum status status = send_call(context, method, parameters, true);
 	bool continues = true;
 
 	while (status == STATUS_DONE && continues) {
-		struct json_object *answer = NULL;
+		struct json_object *reply = NULL;
 
-		status = receive(context, -1, &answer, &continues);
-		if (status == STATUS_DONE && !on_answer(context, answer, owner))
+		status = receive(context, -1, &reply, &continues);
+		if (status == STATUS_DONE && !on_reply(context, reply, owner))
 			continues = false;
-		json_object_put(answer);
+		json_object_put(reply);
 	}
 	return status;
 }
@@ -225,28 +225,28 @@ void print_json(FILE *out, struct json_object *object)
 	fputc('\n', out);
 }
 
-void print_unchanged(const struct screen *screen, struct json_object *answer)
+void print_unchanged(const struct screen *screen, struct json_object *reply)
 {
-	if (!has(answer, "unchanged"))
+	if (!has(reply, "unchanged"))
 		return;
 	fputs("nothing changed: ", screen->out);
-	print_safe(screen->out, text_of(answer, "unchanged"), screen->utf8);
+	print_safe(screen->out, text_of(reply, "unchanged"), screen->utf8);
 	fputc('\n', screen->out);
 }
 
 enum status show(struct context *context, const char *method, struct json_object *parameters,
-		 void (*print)(const struct screen *screen, struct json_object *answer))
+		 void (*print)(const struct screen *screen, struct json_object *reply))
 {
-	struct json_object *answer = NULL;
-	const enum status status = ask(context, method, parameters, &answer);
+	struct json_object *reply = NULL;
+	const enum status status = ask(context, method, parameters, &reply);
 
 	if (status == STATUS_DONE && context->json)
-		print_json(context->screen.out, answer);
+		print_json(context->screen.out, reply);
 	else if (status == STATUS_DONE && print)
-		print(&context->screen, answer);
+		print(&context->screen, reply);
 	else if (status == STATUS_DONE)
-		print_unchanged(&context->screen, answer);
-	json_object_put(answer);
+		print_unchanged(&context->screen, reply);
+	json_object_put(reply);
 	return status;
 }
 
@@ -265,18 +265,18 @@ static void report_fault(struct context *context, struct json_object *fault, con
 	*hint = new_hint;
 }
 
-enum status report_results(struct context *context, struct json_object *answer, const char *list,
+enum status report_results(struct context *context, struct json_object *reply, const char *list,
 			   const char *empty)
 {
-	struct json_object *whole = member_of(answer, "fault");
-	const size_t count = length_of(answer, list);
+	struct json_object *overall = member_of(reply, "fault");
+	const size_t count = length_of(reply, list);
 	enum status status = STATUS_DONE;
 	const char *hint = NULL;
 
 	if (context->json)
-		print_json(context->screen.out, answer);
+		print_json(context->screen.out, reply);
 	for (size_t i = 0; i < count; i++) {
-		struct json_object *result = element_of(answer, list, i);
+		struct json_object *result = element_of(reply, list, i);
 
 		if (flag_of(result, "ok")) {
 			if (context->json)
@@ -298,8 +298,8 @@ enum status report_results(struct context *context, struct json_object *answer, 
 	 * The overall error repeats the first per-object failure, so print it only if there was
 	 * none.
 	 */
-	if (whole && status == STATUS_DONE) {
-		report_fault(context, whole, &hint);
+	if (overall && status == STATUS_DONE) {
+		report_fault(context, overall, &hint);
 		status = STATUS_FAILED;
 	}
 	if (count == 0 && status == STATUS_DONE && empty && !context->json)
@@ -310,12 +310,12 @@ enum status report_results(struct context *context, struct json_object *answer, 
 enum status show_results(struct context *context, const char *method,
 			 struct json_object *parameters, const char *list, const char *empty)
 {
-	struct json_object *answer = NULL;
-	enum status status = ask(context, method, parameters, &answer);
+	struct json_object *reply = NULL;
+	enum status status = ask(context, method, parameters, &reply);
 
 	if (status != STATUS_DONE)
 		return status;
-	status = report_results(context, answer, list, empty);
-	json_object_put(answer);
+	status = report_results(context, reply, list, empty);
+	json_object_put(reply);
 	return status;
 }

@@ -14,10 +14,10 @@ static const struct table volume_table = {
 	.empty = "no map is bound; `pathctl bind add MAP` binds one",
 	.failed = "missing",
 	.columns = {
-		{ "MAP", "name", NULL, COLUMN_KEPT },
-		{ "STATE", "state", NULL, COLUMN_KEPT },
-		{ "IDENTITY", "identity", NULL, COLUMN_SPARE },
-		{ "NOTE", "reason", NULL, COLUMN_FOLDED },
+		{ "MAP", "name", NULL, COLUMN_REQUIRED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "IDENTITY", "identity", NULL, COLUMN_OPTIONAL },
+		{ "NOTE", "reason", NULL, COLUMN_WRAPPED },
 	},
 };
 
@@ -34,12 +34,12 @@ static enum status change(struct context *context, const struct arguments *argum
 	struct json_object *parameters;
 
 	if (!map && !all)
-		return misuse(context, "name a MAP, or give --all", "which maps?");
+		return usage_error(context, "name a MAP, or give --all", "which maps?");
 	if (map && all)
-		return misuse(context, NULL, "a map and --all exclude each other");
+		return usage_error(context, NULL, "a map and --all exclude each other");
 	parameters = json_object_new_object();
-	give_text(parameters, "map", map);
-	give_flag(parameters, "everything", all);
+	json_add_text(parameters, "map", map);
+	json_add_flag(parameters, "everything", all);
 	return show_results(context, method, parameters, "results", unchanged);
 }
 

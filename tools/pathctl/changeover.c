@@ -12,7 +12,7 @@
  * The environment makes the script use this executable and the same daemon socket, even if another
  * pathctl is installed.
  */
-static void run_script(const struct context *context, const char *way)
+static void run_script(const struct context *context, const char *direction)
 {
 	char program[PATH_MAX] = "";
 
@@ -21,11 +21,11 @@ static void run_script(const struct context *context, const char *way)
 	setenv("PATHD_SOCKET", context->socket_path, 1);
 	if (context->json)
 		dup2(STDERR_FILENO, STDOUT_FILENO);
-	execl(CHANGEOVER, CHANGEOVER, way, (char *)NULL);
+	execl(CHANGEOVER, CHANGEOVER, direction, (char *)NULL);
 	_exit(127);
 }
 
-enum status changeover_run(struct context *context, const char *way)
+enum status changeover_run(struct context *context, const char *direction)
 {
 	int status = 0;
 	pid_t child;
@@ -33,7 +33,7 @@ enum status changeover_run(struct context *context, const char *way)
 	fflush(context->screen.out);
 	child = fork();
 	if (child == 0)
-		run_script(context, way);
+		run_script(context, direction);
 	if (child < 0 || waitpid(child, &status, 0) < 0)
 		return complain(context, NULL, "cannot run %s: %s", CHANGEOVER, strerror(errno));
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 127)

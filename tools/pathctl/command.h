@@ -95,7 +95,7 @@ extern const struct noun noun_session;
 extern const struct noun noun_connection;
 extern const struct noun noun_persistent;
 extern const struct noun noun_map;
-extern const struct noun noun_unit;
+extern const struct noun noun_lun;
 extern const struct noun noun_bind;
 extern const struct noun noun_wait;
 extern const struct noun noun_path;

@@ -40,14 +40,14 @@ struct context {
  * Returns STATUS_DONE, or another status after printing the error.
  */
 enum status ask(struct context *context, const char *method, struct json_object *parameters,
-		struct json_object **answer);
+		struct json_object **reply);
 
 /**
  * follow - call a method that sends a stream of replies, and wait for them without a timeout.
- * @on_answer: called for each reply; returns false to stop
+ * @on_reply: called for each reply; returns false to stop
  */
 enum status follow(struct context *context, const char *method, struct json_object *parameters,
-		   bool (*on_answer)(struct context *context, struct json_object *answer,
+		   bool (*on_reply)(struct context *context, struct json_object *reply,
 				     void *owner),
 		   void *owner);
 
@@ -56,7 +56,7 @@ enum status follow(struct context *context, const char *method, struct json_obje
  * @print: formats the reply unless --json was given; NULL selects print_unchanged()
  */
 enum status show(struct context *context, const char *method, struct json_object *parameters,
-		 void (*print)(const struct screen *screen, struct json_object *answer));
+		 void (*print)(const struct screen *screen, struct json_object *reply));
 
 /**
  * show_results - like show(), for a reply whose member @list has one Result per object.
@@ -68,25 +68,25 @@ enum status show_results(struct context *context, const char *method,
 			 struct json_object *parameters, const char *list, const char *empty);
 
 /** report_results - print a reply as show_results() does, for callers that also need @reply. */
-enum status report_results(struct context *context, struct json_object *answer, const char *list,
+enum status report_results(struct context *context, struct json_object *reply, const char *list,
 			   const char *empty);
 
 /** print_json - pretty-print @object, followed by a newline. */
 void print_json(FILE *out, struct json_object *object);
 /** print_unchanged - print "nothing changed: …" if @reply says that the command had no effect. */
-void print_unchanged(const struct screen *screen, struct json_object *answer);
+void print_unchanged(const struct screen *screen, struct json_object *reply);
 
 /** complain - print "pathctl: …" and, unless @hint is NULL, "hint: …". Returns STATUS_FAILED. */
 enum status complain(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /** report_connection_error - print a connection error as ask() does; returns the exit status. */
-enum status complain_about_connection(struct context *context, const struct fault *fault);
+enum status report_connection_error(struct context *context, const struct fault *fault);
 
 /** report_daemon_error - print the Varlink @error as ask() does; returns STATUS_FAILED. */
-enum status complain_about_error(struct context *context, const char *error,
+enum status report_daemon_error(struct context *context, const char *error,
 				 struct json_object *parameters);
 
 /** usage_error - like complain(), but returns STATUS_USAGE. */
-enum status misuse(struct context *context, const char *hint, const char *format, ...)
+enum status usage_error(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

@@ -11,16 +11,16 @@
 #include "doctor.h"
 #include "json.h"
 
-#define SINGLE_MAX 32 /* more portals do not fit into one finding */
+#define SINGLE_PORTALS_MAX 32 /* more portals do not fit into one finding */
 
-static void look_at_configuration(struct doctor *doctor)
+static void check_configuration(struct doctor *doctor)
 {
 	if (*doctor->settings_error)
 		found(doctor, LEVEL_PROBLEM, "configuration", "`pathd --check-config` tells more",
 		      "%s", doctor->settings_error);
 }
 
-static void look_at_daemon(struct doctor *doctor)
+static void check_daemon(struct doctor *doctor)
 {
 	const char *version;
 
@@ -43,7 +43,7 @@ static void look_at_daemon(struct doctor *doctor)
 		      "pathctl is %s, pathd is %s", PATHD_VERSION, version);
 }
 
-static void look_at_complaints(struct doctor *doctor)
+static void check_reported_problems(struct doctor *doctor)
 {
 	for (size_t i = 0; i < length_of(doctor->status, "problems"); i++) {
 		struct json_object *problem = element_of(doctor->status, "problems", i);
@@ -53,7 +53,7 @@ static void look_at_complaints(struct doctor *doctor)
 	}
 }
 
-static void look_at_idle_options(struct doctor *doctor)
+static void check_ignored_options(struct doctor *doctor)
 {
 	const char *options = text_of(doctor->status, "idle_options");
 
@@ -69,7 +69,7 @@ static bool same(struct json_object *a, struct json_object *b, const char *membe
 }
 
 /* Whether session @index uses another portal in the same target portal group as @session. */
-static bool is_sister(const struct doctor *doctor, struct json_object *session, size_t index)
+static bool is_group_peer(const struct doctor *doctor, struct json_object *session, size_t index)
 {
 	struct json_object *other = element_of(doctor->sessions, "sessions", index);
 
@@ -81,22 +81,22 @@ static bool is_sister(const struct doctor *doctor, struct json_object *session, 
  * There may be thousands of sessions. Those of one portal group log in together, so search outwards
  * from @index.
  */
-static bool has_sister(const struct doctor *doctor, struct json_object *session, size_t index)
+static bool has_group_peer(const struct doctor *doctor, struct json_object *session, size_t index)
 {
 	const size_t count = length_of(doctor->sessions, "sessions");
 
 	for (size_t step = 1; step < count; step++)
-		if (is_sister(doctor, session, index + step) ||
-		    (step <= index && is_sister(doctor, session, index - step)))
+		if (is_group_peer(doctor, session, index + step) ||
+		    (step <= index && is_group_peer(doctor, session, index - step)))
 			return true;
 	return false;
 }
 
 /* Sessions to other targets or from other interfaces may share a portal. List it only once. */
-static bool was_named(struct json_object *const *named, size_t count, struct json_object *session)
+static bool is_listed(struct json_object *const *listed, size_t count, struct json_object *session)
 {
 	for (size_t i = 0; i < count; i++)
-		if (same(named[i], session, "portal"))
+		if (same(listed[i], session, "portal"))
 			return true;
 	return false;
 }
@@ -105,22 +105,22 @@ static bool was_named(struct json_object *const *named, size_t count, struct jso
  * Reports portal groups with a single portal. If that portal is down, no other one can confirm that
  * unacknowledged writes have finished. See reinstate-timeout in pathd.conf(5).
  */
-static void look_at_portal_groups(struct doctor *doctor)
+static void check_portal_groups(struct doctor *doctor)
 {
 	const size_t count = length_of(doctor->sessions, "sessions");
-	struct json_object *named[SINGLE_MAX];
+	struct json_object *listed[SINGLE_PORTALS_MAX];
 	char portals[300] = "";
 	size_t single = 0;
 
 	/* With only one session, an unacknowledged write has to wait for that session anyway. */
-	for (size_t i = 0; count > 1 && i < count && single < SINGLE_MAX; i++) {
+	for (size_t i = 0; count > 1 && i < count && single < SINGLE_PORTALS_MAX; i++) {
 		struct json_object *session = element_of(doctor->sessions, "sessions", i);
 
-		if (!*text_of(session, "portal") || was_named(named, single, session) ||
-		    has_sister(doctor, session, i))
+		if (!*text_of(session, "portal") || is_listed(listed, single, session) ||
+		    has_group_peer(doctor, session, i))
 			continue;
 		list_add(portals, sizeof(portals), text_of(session, "portal"));
-		named[single++] = session;
+		listed[single++] = session;
 	}
 	if (*portals)
 		found(doctor, LEVEL_NOTE, "portal groups",
@@ -135,7 +135,7 @@ static void look_at_portal_groups(struct doctor *doctor)
  * Reports if all sessions use the same portal. Many targets list only the portal on which the
  * discovery ran, so the lack of redundancy would go unnoticed until that portal fails.
  */
-static void look_at_ways(struct doctor *doctor)
+static void check_portal_redundancy(struct doctor *doctor)
 {
 	struct json_object *first = element_of(doctor->sessions, "sessions", 0);
 
@@ -151,11 +151,11 @@ static void look_at_ways(struct doctor *doctor)
 }
 
 const struct check daemon_checks[] = {
-	{ look_at_configuration },
-	{ look_at_daemon },
-	{ look_at_complaints },
-	{ look_at_idle_options },
-	{ look_at_portal_groups },
-	{ look_at_ways },
+	{ check_configuration },
+	{ check_daemon },
+	{ check_reported_problems },
+	{ check_ignored_options },
+	{ check_portal_groups },
+	{ check_portal_redundancy },
 	{ 0 },
 };

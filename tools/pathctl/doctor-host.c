@@ -19,35 +19,35 @@
 #include "doctor.h"
 #include "json.h"
 
-#define DESCRIPTORS_LEAST 16384 /* two per session, plus the clients */
-#define STATE_BYTES_LEAST (16 * 1024 * 1024)
+#define DESCRIPTORS_MIN 16384 /* two per session, plus the clients */
+#define STATE_FREE_BYTES_MIN (16 * 1024 * 1024)
 #define CLOCK_SLACK_S 86400
 
 /*
  * Reads the first line that starts with @prefix from the daemon's /proc/PID/@name, if there is one.
  */
-static bool read_process(const struct doctor *doctor, const char *name, const char *head, char *out,
+static bool read_proc_line(const struct doctor *doctor, const char *name, const char *prefix, char *out,
 			 size_t size)
 {
 	char path[64];
 	FILE *file;
-	bool there = false;
+	bool matched = false;
 
 	if (!doctor->status)
 		return false;
 	snprintf(path, sizeof(path), "/proc/%lld/%s",
 		 (long long)number_of(doctor->status, "pid"), name);
 	file = machine_open(doctor, path);
-	while (file && !there && fgets(out, (int)size, file))
-		there = strncmp(out, head, strlen(head)) == 0;
+	while (file && !matched && fgets(out, (int)size, file))
+		matched = strncmp(out, prefix, strlen(prefix)) == 0;
 	if (file)
 		fclose(file);
-	return there;
+	return matched;
 }
 
-static void look_at_limits(struct doctor *doctor)
+static void check_limits(struct doctor *doctor)
 {
-	static const char head[] = "Max open files";
+	static const char prefix[] = "Max open files";
 	char line[200];
 	char hard[32];
 	char oom[200];
@@ -56,22 +56,22 @@ static void look_at_limits(struct doctor *doctor)
 	 * The columns are name, soft limit, hard limit and unit. The daemon raises the soft limit
 	 * itself.
 	 */
-	if (read_process(doctor, "limits", head, line, sizeof(line)) &&
-	    sscanf(line + strlen(head), "%*s %31s", hard) == 1) {
-		if (strcmp(hard, "unlimited") != 0 && atoll(hard) < DESCRIPTORS_LEAST)
+	if (read_proc_line(doctor, "limits", prefix, line, sizeof(line)) &&
+	    sscanf(line + strlen(prefix), "%*s %31s", hard) == 1) {
+		if (strcmp(hard, "unlimited") != 0 && atoll(hard) < DESCRIPTORS_MIN)
 			found(doctor, LEVEL_WARNING, "open files",
 			      "LimitNOFILE=65536 in pathd.service",
 			      "the daemon may open %s: not enough for 8192 sessions", hard);
 		else
 			found(doctor, LEVEL_OK, "open files", NULL, "the daemon may open %s", hard);
 	}
-	if (read_process(doctor, "oom_score_adj", "", oom, sizeof(oom)) && atoi(oom) > -1000)
+	if (read_proc_line(doctor, "oom_score_adj", "", oom, sizeof(oom)) && atoi(oom) > -1000)
 		found(doctor, LEVEL_NOTE, "memory", "OOMScoreAdjust=-1000 in pathd.service",
 		      "the kernel may end the daemon when memory is short (oom_score_adj %d)",
 		      atoi(oom));
 }
 
-static void look_at_capabilities(struct doctor *doctor)
+static void check_capabilities(struct doctor *doctor)
 {
 	static const struct {
 		unsigned int number;
@@ -86,7 +86,7 @@ static void look_at_capabilities(struct doctor *doctor)
 	unsigned long long set;
 
 	if (!doctor->kernel_plane ||
-	    !read_process(doctor, "status", "CapEff:", line, sizeof(line)) ||
+	    !read_proc_line(doctor, "status", "CapEff:", line, sizeof(line)) ||
 	    sscanf(line, "CapEff: %llx", &set) != 1)
 		return;
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
@@ -96,23 +96,23 @@ static void look_at_capabilities(struct doctor *doctor)
 			      "the daemon does not have it: it needs it for %s", needed[i].use);
 }
 
-static void look_at_group(struct doctor *doctor)
+static void check_group(struct doctor *doctor)
 {
 	const char *name = doctor->settings.control_group;
-	char head[40];
+	char prefix[40];
 	char line[256];
-	bool there = false;
+	bool matched = false;
 	FILE *file;
 
 	if (*name == '\0')
 		return;
-	snprintf(head, sizeof(head), "%s:", name);
+	snprintf(prefix, sizeof(prefix), "%s:", name);
 	file = machine_open(doctor, "/etc/group");
-	while (file && !there && fgets(line, sizeof(line), file))
-		there = strncmp(line, head, strlen(head)) == 0;
+	while (file && !matched && fgets(line, sizeof(line), file))
+		matched = strncmp(line, prefix, strlen(prefix)) == 0;
 	if (file)
 		fclose(file);
-	if (there || (live(doctor) && getgrnam(name)))
+	if (matched || (live(doctor) && getgrnam(name)))
 		found(doctor, LEVEL_OK, "control-group", NULL, "group %s exists", name);
 	else
 		found(doctor, LEVEL_NOTE, "control-group", "`systemd-sysusers`",
@@ -120,7 +120,7 @@ static void look_at_group(struct doctor *doctor)
 }
 
 /* Write access to this file or directory gives control over what runs as root. */
-static void look_at_writers(struct doctor *doctor, const char *path, void *owner)
+static void check_write_permission(struct doctor *doctor, const char *path, void *owner)
 {
 	char full[PATH_MAX];
 	struct stat file;
@@ -135,7 +135,7 @@ static void look_at_writers(struct doctor *doctor, const char *path, void *owner
 }
 
 /* The state files hold keys and encrypted secrets, so only root may read them. */
-static void look_at_readers(struct doctor *doctor, const char *path, void *owner)
+static void check_read_permission(struct doctor *doctor, const char *path, void *owner)
 {
 	char full[PATH_MAX];
 	struct stat file;
@@ -149,22 +149,22 @@ static void look_at_readers(struct doctor *doctor, const char *path, void *owner
 	      file.st_mode & 07777);
 }
 
-static void look_at_rights(struct doctor *doctor)
+static void check_permissions(struct doctor *doctor)
 {
 	char state_files[128];
 
 	snprintf(state_files, sizeof(state_files), "%s/*", doctor->settings.state_dir);
-	look_at_writers(doctor, "/etc/pathd", NULL);
-	look_at_writers(doctor, "/etc/pathd/pathd.conf", NULL);
-	machine_each(doctor, "/etc/pathd/conf.d", look_at_writers, NULL);
-	machine_each(doctor, "/etc/pathd/conf.d/*.conf", look_at_writers, NULL);
-	look_at_writers(doctor, doctor->settings.run_dir, NULL);
-	look_at_writers(doctor, doctor->settings.state_dir, NULL);
-	machine_each(doctor, state_files, look_at_readers, NULL);
+	check_write_permission(doctor, "/etc/pathd", NULL);
+	check_write_permission(doctor, "/etc/pathd/pathd.conf", NULL);
+	machine_each(doctor, "/etc/pathd/conf.d", check_write_permission, NULL);
+	machine_each(doctor, "/etc/pathd/conf.d/*.conf", check_write_permission, NULL);
+	check_write_permission(doctor, doctor->settings.run_dir, NULL);
+	check_write_permission(doctor, doctor->settings.state_dir, NULL);
+	machine_each(doctor, state_files, check_read_permission, NULL);
 }
 
 /* Gets MAJOR:MINOR of the file system that contains @dir. Returns false if it is unknown. */
-static bool device_below(const struct doctor *doctor, const char *folder, char out[32])
+static bool find_backing_device(const struct doctor *doctor, const char *dir, char out[32])
 {
 	FILE *file = machine_open(doctor, "/proc/self/mountinfo");
 	char line[1024];
@@ -178,8 +178,8 @@ static bool device_below(const struct doctor *doctor, const char *folder, char o
 		if (sscanf(line, "%*s %*s %31s %*s %511s", device, point) != 2)
 			continue;
 		length = strcmp(point, "/") == 0 ? 0 : strlen(point);
-		if (strncmp(folder, point, length) == 0 &&
-		    (folder[length] == '/' || folder[length] == '\0') && length >= longest) {
+		if (strncmp(dir, point, length) == 0 &&
+		    (dir[length] == '/' || dir[length] == '\0') && length >= longest) {
 			longest = length;
 			strcpy(out, device);
 		}
@@ -190,21 +190,21 @@ static bool device_below(const struct doctor *doctor, const char *folder, char o
 }
 
 /* The daemon would deadlock if it had to write to one of its maps in order to recover that map. */
-static void look_at_state_device(struct doctor *doctor)
+static void check_state_device(struct doctor *doctor)
 {
-	const char *folder = doctor->settings.state_dir;
+	const char *dir = doctor->settings.state_dir;
 	char device[32] = "";
 	char uuid[160];
 
-	if (device_below(doctor, folder, device) &&
+	if (find_backing_device(doctor, dir, device) &&
 	    machine_read(doctor, uuid, sizeof(uuid), "/sys/dev/block/%s/dm/uuid", device) &&
 	    (strncmp(uuid, "mpath-", 6) == 0 || strncmp(uuid, "pathd-", 6) == 0))
-		found(doctor, LEVEL_WARNING, folder, "state-dir on a local disk",
+		found(doctor, LEVEL_WARNING, dir, "state-dir on a local disk",
 		      "it lies on a map: while that map has no path, pathd cannot write what "
 		      "bringing it back needs");
 }
 
-static void look_at_folders(struct doctor *doctor)
+static void check_directories(struct doctor *doctor)
 {
 	const char *state = doctor->settings.state_dir;
 	const char *run_dir = doctor->settings.run_dir;
@@ -221,13 +221,13 @@ static void look_at_folders(struct doctor *doctor)
 		      "the folder of its sockets is gone");
 	if (live(doctor) && machine_path(doctor, full, sizeof(full), "%s", state) &&
 	    statvfs(full, &space) == 0 &&
-	    (uint64_t)space.f_bavail * space.f_frsize < STATE_BYTES_LEAST)
+	    (uint64_t)space.f_bavail * space.f_frsize < STATE_FREE_BYTES_MIN)
 		found(doctor, LEVEL_PROBLEM, state, "make room there",
 		      "its file system is full: nothing that commands create can be kept");
 }
 
 /* A state database dated in the future means that the clock was set back or was wrong earlier. */
-static void look_at_clock(struct doctor *doctor)
+static void check_clock(struct doctor *doctor)
 {
 	const time_t now = (time_t)(doctor->context->screen.now_us / 1000000);
 	char full[PATH_MAX];
@@ -241,12 +241,12 @@ static void look_at_clock(struct doctor *doctor)
 }
 
 const struct check host_checks[] = {
-	{ look_at_limits },
-	{ look_at_capabilities },
-	{ look_at_group },
-	{ look_at_folders },
-	{ look_at_state_device },
-	{ look_at_rights },
-	{ look_at_clock },
+	{ check_limits },
+	{ check_capabilities },
+	{ check_group },
+	{ check_directories },
+	{ check_state_device },
+	{ check_permissions },
+	{ check_clock },
 	{ 0 },
 };

@@ -20,12 +20,12 @@
 #endif
 
 /* The first device-mapper version that reports events through poll() and with event numbers. */
-#define DM_MAJOR_LEAST 4
-#define DM_MINOR_LEAST 37
+#define DM_MAJOR_MIN 4
+#define DM_MINOR_MIN 37
 
 struct feature {
 	const char *what;
-	const char *evidence; /* exists while the feature is loaded */
+	const char *sysfs_path; /* exists while the feature is loaded */
 	const char *module;   /* module name, with underscores */
 	bool needed;          /* the kernel data plane cannot run without it */
 	const char *use;      /* what does not work without it */
@@ -56,9 +56,9 @@ static bool list_has(const struct doctor *doctor, const char *list, const char *
 	FILE *file = machine_open(doctor, list);
 	const size_t length = strlen(module);
 	char line[1024];
-	bool there = false;
+	bool matched = false;
 
-	while (file && !there && fgets(line, sizeof(line), file)) {
+	while (file && !matched && fgets(line, sizeof(line), file)) {
 		char *name;
 
 		line[strcspn(line, ":\n")] = '\0';
@@ -67,12 +67,12 @@ static bool list_has(const struct doctor *doctor, const char *list, const char *
 		for (char *c = name; *c; c++)
 			if (*c == '-')
 				*c = '_';
-		there = strncmp(name, module, length) == 0 &&
+		matched = strncmp(name, module, length) == 0 &&
 			strncmp(name + length, ".ko", 3) == 0;
 	}
 	if (file)
 		fclose(file);
-	return there;
+	return matched;
 }
 
 static bool can_be_loaded(const struct doctor *doctor, const char *module)
@@ -90,19 +90,19 @@ static bool can_be_loaded(const struct doctor *doctor, const char *module)
 }
 
 /* Returns the first missing feature that the kernel data plane requires, or NULL. */
-static const char *lacking(const struct doctor *doctor)
+static const char *missing_feature(const struct doctor *doctor)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
-		if (features[i].needed && !machine_has(doctor, "%s", features[i].evidence) &&
+		if (features[i].needed && !machine_has(doctor, "%s", features[i].sysfs_path) &&
 		    !can_be_loaded(doctor, features[i].module))
 			return features[i].what;
 	return NULL;
 }
 
-static void look_at_plane(struct doctor *doctor)
+static void check_data_plane(struct doctor *doctor)
 {
-	const char *asked = doctor->settings.plane;
-	const char *lack = lacking(doctor);
+	const char *configured = doctor->settings.plane;
+	const char *missing = missing_feature(doctor);
 	const char *reason = text_of(doctor->status, "plane_reason");
 
 	if (doctor->status) {
@@ -111,20 +111,20 @@ static void look_at_plane(struct doctor *doctor)
 		      text_of(doctor->status, "plane"), *reason ? ": " : "", reason);
 		return;
 	}
-	doctor->kernel_plane = strcmp(asked, "kernel") == 0 ||
-			       (strcmp(asked, "auto") == 0 && !lack);
-	if (strcmp(asked, "kernel") == 0 && lack)
+	doctor->kernel_plane = strcmp(configured, "kernel") == 0 ||
+			       (strcmp(configured, "auto") == 0 && !missing);
+	if (strcmp(configured, "kernel") == 0 && missing)
 		found(doctor, LEVEL_PROBLEM, "plane", "plane = auto takes the engine plane",
-		      "plane = kernel, but this kernel has no %s", lack);
+		      "plane = kernel, but this kernel has no %s", missing);
 	else
 		found(doctor, LEVEL_OK, "plane", NULL,
-		      "plane = %s: pathd, when started, runs the %s plane%s%s", asked,
+		      "plane = %s: pathd, when started, runs the %s plane%s%s", configured,
 		      doctor->kernel_plane ? "kernel" : "engine",
-		      lack && strcmp(asked, "auto") == 0 ? ", because this kernel has no " : "",
-		      lack && strcmp(asked, "auto") == 0 ? lack : "");
+		      missing && strcmp(configured, "auto") == 0 ? ", because this kernel has no " : "",
+		      missing && strcmp(configured, "auto") == 0 ? missing : "");
 }
 
-static void look_at_features(struct doctor *doctor)
+static void check_features(struct doctor *doctor)
 {
 	char release[128] = "";
 	char modprobe[64];
@@ -139,7 +139,7 @@ static void look_at_features(struct doctor *doctor)
 
 		snprintf(modprobe, sizeof(modprobe), "`modprobe %s`, or another kernel",
 			 feature->module);
-		if (machine_has(doctor, "%s", feature->evidence))
+		if (machine_has(doctor, "%s", feature->sysfs_path))
 			found(doctor, LEVEL_OK, feature->what, NULL, "the kernel has it");
 		else if (can_be_loaded(doctor, feature->module))
 			found(doctor, LEVEL_OK, feature->what, NULL,
@@ -151,7 +151,7 @@ static void look_at_features(struct doctor *doctor)
 }
 
 /* The iSCSI transport listens on netlink only in the initial network namespace. */
-static void look_at_netlink(struct doctor *doctor)
+static void check_netlink(struct doctor *doctor)
 {
 	struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
 	/* This message is too short to be a command, so the kernel discards it if it listens. */
@@ -171,7 +171,7 @@ static void look_at_netlink(struct doctor *doctor)
 		      "nobody listens in this network namespace");
 }
 
-static void look_at_mapper(struct doctor *doctor)
+static void check_device_mapper(struct doctor *doctor)
 {
 	struct dm_ioctl request = { .version = { DM_VERSION_MAJOR, 0, 0 },
 				    .data_size = sizeof(request) };
@@ -185,8 +185,8 @@ static void look_at_mapper(struct doctor *doctor)
 	if (fd < 0 || ioctl(fd, DM_VERSION, &request) < 0)
 		found(doctor, LEVEL_NOTE, "device-mapper", "ask as root",
 		      "its version is not told to this user: %s", strerror(errno));
-	else if (request.version[0] < DM_MAJOR_LEAST ||
-		 (request.version[0] == DM_MAJOR_LEAST && request.version[1] < DM_MINOR_LEAST))
+	else if (request.version[0] < DM_MAJOR_MIN ||
+		 (request.version[0] == DM_MAJOR_MIN && request.version[1] < DM_MINOR_MIN))
 		found(doctor, doctor->kernel_plane ? LEVEL_PROBLEM : LEVEL_NOTE, "device-mapper",
 		      "Linux 4.14 or newer, or plane = engine",
 		      "version %u.%u.%u does not tell of its events", request.version[0],
@@ -197,7 +197,7 @@ static void look_at_mapper(struct doctor *doctor)
 }
 
 /* A uevent identifies the failed path only if the kernel was built with CONFIG_DM_UEVENT. */
-static void look_at_uevents(struct doctor *doctor)
+static void check_uevents(struct doctor *doctor)
 {
 	char release[128] = "";
 	char path[200];
@@ -217,10 +217,10 @@ static void look_at_uevents(struct doctor *doctor)
 }
 
 const struct check kernel_checks[] = {
-	{ look_at_plane },
-	{ look_at_features },
-	{ look_at_netlink },
-	{ look_at_mapper },
-	{ look_at_uevents },
+	{ check_data_plane },
+	{ check_features },
+	{ check_netlink },
+	{ check_device_mapper },
+	{ check_uevents },
 	{ 0 },
 };

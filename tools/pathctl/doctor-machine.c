@@ -42,12 +42,12 @@ bool machine_has(const struct doctor *doctor, const char *format, ...)
 {
 	char path[PATH_MAX];
 	va_list arguments;
-	bool there;
+	bool exists;
 
 	va_start(arguments, format);
-	there = join(doctor, path, sizeof(path), format, arguments) && access(path, F_OK) == 0;
+	exists = join(doctor, path, sizeof(path), format, arguments) && access(path, F_OK) == 0;
 	va_end(arguments);
-	return there;
+	return exists;
 }
 
 FILE *machine_open(const struct doctor *doctor, const char *path)
@@ -83,7 +83,7 @@ bool machine_read(const struct doctor *doctor, char *out, size_t size, const cha
 	return read_line(full, out, size);
 }
 
-int64_t machine_number(const struct doctor *doctor, int64_t otherwise, const char *format, ...)
+int64_t machine_number(const struct doctor *doctor, int64_t fallback, const char *format, ...)
 {
 	char path[PATH_MAX];
 	char text[64];
@@ -96,9 +96,9 @@ int64_t machine_number(const struct doctor *doctor, int64_t otherwise, const cha
 	full = join(doctor, path, sizeof(path), format, arguments);
 	va_end(arguments);
 	if (!read_line(full, text, sizeof(text)))
-		return otherwise;
+		return fallback;
 	number = strtoll(text, &end, 10);
-	return end == text ? otherwise : number;
+	return end == text ? fallback : number;
 }
 
 size_t machine_each(struct doctor *doctor, const char *pattern,
@@ -119,22 +119,22 @@ size_t machine_each(struct doctor *doctor, const char *pattern,
 	return count;
 }
 
-const char *last_name(const char *path)
+const char *last_component(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
 	return slash ? slash + 1 : path;
 }
 
-bool session_is_ours(const struct doctor *doctor, const char *session)
+bool is_pathd_session(const struct doctor *doctor, const char *session)
 {
-	char mark[64];
+	char ifacename[64];
 
 	/*
 	 * pathd stores the data that it needs after a restart in the session's ifacename attribute.
 	 */
-	return machine_read(doctor, mark, sizeof(mark), "%s/ifacename", session) &&
-	       strncmp(mark, "pathd:", 6) == 0;
+	return machine_read(doctor, ifacename, sizeof(ifacename), "%s/ifacename", session) &&
+	       strncmp(ifacename, "pathd:", 6) == 0;
 }
 
 void list_add(char *list, size_t size, const char *text)

@@ -22,9 +22,9 @@ struct lower {
 };
 
 /* Skips bridge ports of virtual machines, which are not backed by a NIC. */
-static void look_at_lower(struct doctor *doctor, const char *path, void *owner)
+static void count_lower(struct doctor *doctor, const char *path, void *owner)
 {
-	const char *name = last_name(path) + strlen("lower_");
+	const char *name = last_component(path) + strlen("lower_");
 	struct lower *lower = owner;
 	char pattern[64];
 
@@ -40,19 +40,19 @@ static void look_at_lower(struct doctor *doctor, const char *path, void *owner)
  * Finds the single NIC that @interface depends on. A VLAN fails with its NIC, but a bond fails only
  * if all of its NICs do. Returns false if there are several.
  */
-static bool find_card(struct doctor *doctor, const char *interface, char card[IF_NAMESIZE])
+static bool find_nic(struct doctor *doctor, const char *interface, char nic[IF_NAMESIZE])
 {
 	struct lower lower = { .count = 1 };
 
-	snprintf(card, IF_NAMESIZE, "%s", interface);
+	snprintf(nic, IF_NAMESIZE, "%s", interface);
 	for (size_t depth = 0; depth < DEPTH_MAX && lower.count == 1; depth++) {
 		char pattern[64];
 
 		lower.count = 0;
-		snprintf(pattern, sizeof(pattern), "/sys/class/net/%s/lower_*", card);
-		machine_each(doctor, pattern, look_at_lower, &lower);
+		snprintf(pattern, sizeof(pattern), "/sys/class/net/%s/lower_*", nic);
+		machine_each(doctor, pattern, count_lower, &lower);
 		if (lower.count == 1)
-			strcpy(card, lower.name);
+			strcpy(nic, lower.name);
 	}
 	return lower.count == 0;
 }
@@ -63,7 +63,7 @@ static bool find_card(struct doctor *doctor, const char *interface, char card[IF
  * Scans the paths of one map, which are adjacent in the list, starting at @first. Returns their
  * number. Sets @nic to the NIC that all of them use, or to "" if there is no common one.
  */
-static size_t look_at_map(struct doctor *doctor, size_t first, char card[IF_NAMESIZE])
+static size_t find_common_nic(struct doctor *doctor, size_t first, char nic[IF_NAMESIZE])
 {
 	const char *map = text_of(element_of(doctor->paths, "paths", first), "map");
 	const size_t all = length_of(doctor->paths, "paths");
@@ -76,19 +76,19 @@ static size_t look_at_map(struct doctor *doctor, size_t first, char card[IF_NAME
 
 		if (strcmp(text_of(path, "map"), map) != 0)
 			break;
-		if (!*interface || !find_card(doctor, interface, other) ||
-		    (count > 0 && strcmp(card, other) != 0))
+		if (!*interface || !find_nic(doctor, interface, other) ||
+		    (count > 0 && strcmp(nic, other) != 0))
 			other[0] = '\0';
-		strcpy(card, other);
+		strcpy(nic, other);
 	}
 	return count;
 }
 
-static void look_at_cards(struct doctor *doctor)
+static void check_nic_redundancy(struct doctor *doctor)
 {
-	const bool others = machine_each(doctor, "/sys/class/net/*/device", NULL, NULL) > 1;
+	const bool has_other_nics = machine_each(doctor, "/sys/class/net/*/device", NULL, NULL) > 1;
 	const size_t all = length_of(doctor->paths, "paths");
-	char card[IF_NAMESIZE] = "";
+	char nic[IF_NAMESIZE] = "";
 	char single[IF_NAMESIZE] = "";
 	char maps[300] = "";
 	size_t count;
@@ -96,20 +96,20 @@ static void look_at_cards(struct doctor *doctor)
 	for (size_t i = 0; i < all; i += count) {
 		const char *map = text_of(element_of(doctor->paths, "paths", i), "map");
 
-		count = look_at_map(doctor, i, card);
-		if (count < 2 || !*map || !*card || strcmp(card, "lo") == 0 ||
-		    (*single && strcmp(single, card) != 0))
+		count = find_common_nic(doctor, i, nic);
+		if (count < 2 || !*map || !*nic || strcmp(nic, "lo") == 0 ||
+		    (*single && strcmp(single, nic) != 0))
 			continue;
-		strcpy(single, card);
+		strcpy(single, nic);
 		list_add(maps, sizeof(maps), map);
 	}
 	if (*maps)
-		found(doctor, others ? LEVEL_WARNING : LEVEL_NOTE, single,
-		      others ? "`pathctl login TARGET --from all` uses each interface that has the "
+		found(doctor, has_other_nics ? LEVEL_WARNING : LEVEL_NOTE, single,
+		      has_other_nics ? "`pathctl login TARGET --from all` uses each interface that has the "
 			       "portals on its link"
 			     : NULL,
 		      "all paths leave by it%s: when it fails, nothing takes over: %s",
-		      others ? "" : ", the only one of this host", maps);
+		      has_other_nics ? "" : ", the only one of this host", maps);
 }
 
 /* ---- several interfaces in one subnet ---- */
@@ -134,32 +134,32 @@ static bool read_link(FILE *routes, struct link *link)
 }
 
 /* Finds another interface that is in one of the subnets of @interface. */
-static bool find_neighbour(const struct doctor *doctor, const char *interface, char other[IF_NAMESIZE])
+static bool find_same_subnet(const struct doctor *doctor, const char *interface, char other[IF_NAMESIZE])
 {
 	FILE *own = machine_open(doctor, "/proc/net/route");
 	struct link link;
 	struct link next;
-	bool there = false;
+	bool matched = false;
 
-	while (own && !there && read_link(own, &link)) {
+	while (own && !matched && read_link(own, &link)) {
 		FILE *all = strcmp(link.name, interface) == 0 ? machine_open(doctor, "/proc/net/route")
 							      : NULL;
 
-		while (all && !there && read_link(all, &next))
-			there = next.net == link.net && next.mask == link.mask &&
+		while (all && !matched && read_link(all, &next))
+			matched = next.net == link.net && next.mask == link.mask &&
 				strcmp(next.name, interface) != 0;
 		if (all)
 			fclose(all);
 	}
 	if (own)
 		fclose(own);
-	if (there)
+	if (matched)
 		strcpy(other, next.name);
-	return there;
+	return matched;
 }
 
 /* The kernel applies the larger of the "all" value and the per-interface value. */
-static int64_t read_switch(const struct doctor *doctor, const char *interface, const char *name)
+static int64_t read_ipv4_sysctl(const struct doctor *doctor, const char *interface, const char *name)
 {
 	const int64_t all = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/all/%s", name);
 	const int64_t own = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/%s/%s", interface, name);
@@ -167,20 +167,20 @@ static int64_t read_switch(const struct doctor *doctor, const char *interface, c
 	return all > own ? all : own;
 }
 
-static void look_at_interface(struct doctor *doctor, const char *interface)
+static void check_interface(struct doctor *doctor, const char *interface)
 {
 	char other[IF_NAMESIZE];
 	char remedy[120];
 
-	if (!find_neighbour(doctor, interface, other))
+	if (!find_same_subnet(doctor, interface, other))
 		return;
-	if (read_switch(doctor, other, "arp_ignore") == 0)
+	if (read_ipv4_sysctl(doctor, other, "arp_ignore") == 0)
 		found(doctor, LEVEL_WARNING, interface, "`sysctl -w net.ipv4.conf.all.arp_ignore=1`, and in "
 							"/etc/sysctl.d",
 		      "%s is in the same subnet and answers for its address, too: what comes in there "
 		      "does not reach a session that is bound to %s",
 		      other, interface);
-	if (read_switch(doctor, interface, "rp_filter") != 1)
+	if (read_ipv4_sysctl(doctor, interface, "rp_filter") != 1)
 		return;
 	snprintf(remedy, sizeof(remedy), "`sysctl -w net/ipv4/conf/%s/rp_filter=2`, and in /etc/sysctl.d",
 		 interface);
@@ -191,7 +191,7 @@ static void look_at_interface(struct doctor *doctor, const char *interface)
 }
 
 /* These settings only affect sessions that are bound to an interface. */
-static void look_at_subnets(struct doctor *doctor)
+static void check_subnets(struct doctor *doctor)
 {
 	const size_t count = length_of(doctor->sessions, "sessions");
 	char seen[400] = " ";
@@ -209,12 +209,12 @@ static void look_at_subnets(struct doctor *doctor)
 		if (strstr(seen, word) || strlen(seen) + sizeof(word) > sizeof(seen))
 			continue;
 		strcat(seen, word + 1);
-		look_at_interface(doctor, interface);
+		check_interface(doctor, interface);
 	}
 }
 
 const struct check network_checks[] = {
-	{ look_at_cards },
-	{ look_at_subnets },
+	{ check_nic_redundancy },
+	{ check_subnets },
 	{ 0 },
 };

@@ -24,7 +24,7 @@ static void add_map(struct doctor *doctor, const char *path, void *owner)
 		list_add(owner, 200, name);
 }
 
-static void tell_multipathd(struct doctor *doctor, enum level level, const char *remedy,
+static void report_multipathd(struct doctor *doctor, enum level level, const char *remedy,
 			    const char *consequence)
 {
 	char maps[200] = "";
@@ -38,7 +38,7 @@ static void tell_multipathd(struct doctor *doctor, enum level level, const char 
 	      pid, consequence, *maps ? "; maps it takes for its own: " : "", maps);
 }
 
-static void look_at_multipathd(struct doctor *doctor)
+static void check_multipathd(struct doctor *doctor)
 {
 	const struct conflict *conflict = &doctor->conflict;
 	const char *danger = conflict_warning(conflict, true, false);
@@ -47,10 +47,10 @@ static void look_at_multipathd(struct doctor *doctor)
 		found(doctor, LEVEL_OK, "multipathd", NULL,
 		      conflict->replaced ? "pathd's own is in its place" : "it does not run");
 	else if (!doctor->kernel_plane)
-		tell_multipathd(doctor, LEVEL_NOTE, NULL,
+		report_multipathd(doctor, LEVEL_NOTE, NULL,
 				", which does not touch the engine plane");
 	else if (!doctor->settings.beside_multipathd)
-		tell_multipathd(doctor, LEVEL_PROBLEM,
+		report_multipathd(doctor, LEVEL_PROBLEM,
 				MASK_MULTIPATHD ", or beside-multipathd = yes",
 				", which takes over or removes pathd's maps: the kernel plane does "
 				"not start beside it");
@@ -63,26 +63,26 @@ static void look_at_multipathd(struct doctor *doctor)
 }
 
 /* When iscsid starts, it logs in again on every session whose sysfs creator is not -1. */
-static void add_endangered(struct doctor *doctor, const char *path, void *owner)
+static void add_session_at_risk(struct doctor *doctor, const char *path, void *owner)
 {
-	if (session_is_ours(doctor, path) && machine_number(doctor, -1, "%s/creator", path) != -1)
-		list_add(owner, 200, last_name(path));
+	if (is_pathd_session(doctor, path) && machine_number(doctor, -1, "%s/creator", path) != -1)
+		list_add(owner, 200, last_component(path));
 }
 
-static void look_at_iscsid(struct doctor *doctor)
+static void check_iscsid(struct doctor *doctor)
 {
-	char endangered[200] = "";
+	char at_risk[200] = "";
 
-	machine_each(doctor, "/sys/class/iscsi_session/session*", add_endangered, endangered);
+	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_at_risk, at_risk);
 	if (doctor->conflict.iscsid == CONFLICT_ABSENT)
 		found(doctor, LEVEL_OK, "iscsid", NULL, "it does not run");
-	else if (*endangered)
+	else if (*at_risk)
 		found(doctor, LEVEL_WARNING, "iscsid", MASK_ISCSID,
 		      "it %s; when it is started it logs in anew what it once made itself, although "
 		      "pathd has it now: %s",
 		      doctor->conflict.iscsid == CONFLICT_RUNS ? "runs" :
 								 "is started by its socket",
-		      endangered);
+		      at_risk);
 	else
 		found(doctor, LEVEL_NOTE, "iscsid", NULL,
 		      "it %s; it keeps to its own sessions, as pathd does",
@@ -90,23 +90,23 @@ static void look_at_iscsid(struct doctor *doctor)
 								 "is started by its socket");
 }
 
-static void look_at_open_iscsi(struct doctor *doctor)
+static void check_open_iscsi(struct doctor *doctor)
 {
-	struct fault neighbours[CONFLICT_NEIGHBOURS];
+	struct fault conflicts[CONFLICT_SERVICES];
 
-	conflict_neighbours(doctor->root, true, neighbours);
-	if (doctor->kernel_plane && neighbours[1].code < 0)
-		found(doctor, LEVEL_WARNING, "open-iscsi.service", NULL, "%s", neighbours[1].text);
+	conflict_check_services(doctor->root, true, conflicts);
+	if (doctor->kernel_plane && conflicts[1].code < 0)
+		found(doctor, LEVEL_WARNING, "open-iscsi.service", NULL, "%s", conflicts[1].text);
 }
 
-static void look_at_link(struct doctor *doctor, const char *path, void *owner)
+static void add_unless_masked(struct doctor *doctor, const char *path, void *owner)
 {
 	char masked[PATH_MAX];
 	char target[64];
 	ssize_t length;
 
 	/* systemd masks a unit with a symlink to /dev/null under the unit's name. */
-	if (!machine_path(doctor, masked, sizeof(masked), "/etc/systemd/system/%s", last_name(path)))
+	if (!machine_path(doctor, masked, sizeof(masked), "/etc/systemd/system/%s", last_component(path)))
 		return;
 	length = readlink(masked, target, sizeof(target) - 1);
 	if (length > 0) {
@@ -114,14 +114,14 @@ static void look_at_link(struct doctor *doctor, const char *path, void *owner)
 		if (strcmp(target, "/dev/null") == 0)
 			return;
 	}
-	list_add(owner, 200, last_name(path));
+	list_add(owner, 200, last_component(path));
 }
 
-static void look_at_next_start(struct doctor *doctor)
+static void check_next_boot(struct doctor *doctor)
 {
 	char names[200] = "";
 
-	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", look_at_link, names);
+	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
 	if (*names && !doctor->conflict.replaced && doctor->kernel_plane && !doctor->settings.beside_multipathd)
 		found(doctor, LEVEL_WARNING, "next start", MASK_MULTIPATHD,
 		      "%s: enabled: after the next boot the kernel plane does not start beside it",
@@ -133,14 +133,14 @@ static void add_session(struct doctor *doctor, const char *path, void *owner)
 	char target[224] = "";
 	char text[260];
 
-	if (session_is_ours(doctor, path))
+	if (is_pathd_session(doctor, path))
 		return;
 	machine_read(doctor, target, sizeof(target), "%s/targetname", path);
-	snprintf(text, sizeof(text), "%s to %s", last_name(path), target);
+	snprintf(text, sizeof(text), "%s to %s", last_component(path), target);
 	list_add(owner, 400, text);
 }
 
-static void look_at_sessions(struct doctor *doctor)
+static void check_foreign_sessions(struct doctor *doctor)
 {
 	char sessions[400] = "";
 
@@ -152,11 +152,11 @@ static void look_at_sessions(struct doctor *doctor)
 		      "%s", sessions);
 }
 
-const struct check other_checks[] = {
-	{ look_at_multipathd },
-	{ look_at_iscsid },
-	{ look_at_open_iscsi },
-	{ look_at_next_start },
-	{ look_at_sessions },
+const struct check conflict_checks[] = {
+	{ check_multipathd },
+	{ check_iscsid },
+	{ check_open_iscsi },
+	{ check_next_boot },
+	{ check_foreign_sessions },
 	{ 0 },
 };

@@ -13,7 +13,7 @@
 
 #define HUNG_TASK_DEFAULT_S 120
 
-static void say_nothing(int level, const char *file, int line, int dm_errno, const char *format, ...)
+static void discard_dm_log(int level, const char *file, int line, int dm_errno, const char *format, ...)
 {
 }
 
@@ -28,21 +28,21 @@ static bool read_table(const struct doctor *doctor, const char *name, char *out,
 	uint64_t length;
 	char *type = NULL;
 	char *parameters = NULL;
-	char head[160];
+	char prefix[160];
 	FILE *file;
 
 	if (!live(doctor)) {
-		snprintf(head, sizeof(head), "%s: ", name);
+		snprintf(prefix, sizeof(prefix), "%s: ", name);
 		file = machine_open(doctor, "/dmsetup-table");
 		out[0] = '\0';
 		while (file && fgets(out, (int)size, file) &&
-		       strncmp(out, head, strlen(head)) != 0)
+		       strncmp(out, prefix, strlen(prefix)) != 0)
 			out[0] = '\0';
 		if (file)
 			fclose(file);
 		return out[0] != '\0';
 	}
-	dm_log_with_errno_init(say_nothing);
+	dm_log_with_errno_init(discard_dm_log);
 	task = dm_task_create(DM_DEVICE_TABLE);
 	if (task && dm_task_set_name(task, name) && dm_task_run(task)) {
 		dm_get_next_target(task, NULL, &start, &length, &type, &parameters);
@@ -65,7 +65,7 @@ static struct json_object *daemon_map(const struct doctor *doctor, const char *n
 	return NULL;
 }
 
-static void look_at_map(struct doctor *doctor, const char *path, void *owner)
+static void check_unmanaged_map(struct doctor *doctor, const char *path, void *owner)
 {
 	char uuid[160];
 	char name[128];
@@ -86,12 +86,12 @@ static void look_at_map(struct doctor *doctor, const char *path, void *owner)
 		      "it queues I/O while it has no path, and nobody is there to end that");
 }
 
-static void look_at_maps(struct doctor *doctor)
+static void check_unmanaged_maps(struct doctor *doctor)
 {
-	machine_each(doctor, "/sys/block/dm-*", look_at_map, NULL);
+	machine_each(doctor, "/sys/block/dm-*", check_unmanaged_map, NULL);
 }
 
-static void look_at_for_ever(struct doctor *doctor)
+static void check_indefinite_queueing(struct doctor *doctor)
 {
 	char what[200];
 	char remedy[240];
@@ -111,12 +111,12 @@ static void look_at_for_ever(struct doctor *doctor)
 }
 
 /* dm-multipath has its own queueing timeout. It applies to all maps and is off by default. */
-static void look_at_kernel_timer(struct doctor *doctor)
+static void check_kernel_timer(struct doctor *doctor)
 {
 	static const char file[] = "/sys/module/dm_multipath/parameters/"
 				   "queue_if_no_path_timeout_secs";
 	const int64_t timeout_s = machine_number(doctor, -1, "%s", file);
-	const int64_t wait_ms = settings_hold_ms(&doctor->settings);
+	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
 	char remedy[160];
 
 	if (timeout_s < 0)
@@ -136,12 +136,12 @@ static void look_at_kernel_timer(struct doctor *doctor)
 		      "%lld s: later than pathd's own timer", (long long)timeout_s);
 }
 
-static void look_at_hung_tasks(struct doctor *doctor)
+static void check_hung_task_panic(struct doctor *doctor)
 {
 	const int64_t panics = machine_number(doctor, 0, "/proc/sys/kernel/hung_task_panic");
 	const int64_t limit_s = machine_number(doctor, HUNG_TASK_DEFAULT_S,
 					       "/proc/sys/kernel/hung_task_timeout_secs");
-	const int64_t wait_ms = settings_hold_ms(&doctor->settings);
+	const int64_t wait_ms = settings_queue_ms(&doctor->settings);
 
 	if (panics > 0 && limit_s > 0 && (wait_ms < 0 || wait_ms >= limit_s * 1000))
 		found(doctor, LEVEL_PROBLEM, "hung_task_panic",
@@ -153,15 +153,15 @@ static void look_at_hung_tasks(struct doctor *doctor)
 
 static void add_without_digest(struct doctor *doctor, const char *path, void *owner)
 {
-	const char *session = last_name(path);
+	const char *session = last_component(path);
 
-	if (session_is_ours(doctor, path) &&
+	if (is_pathd_session(doctor, path) &&
 	    machine_number(doctor, 1, "/sys/class/iscsi_connection/connection%s:0/data_digest",
 			   session + strlen("session")) == 0)
 		list_add(owner, 300, session);
 }
 
-static void look_at_digests(struct doctor *doctor)
+static void check_data_digests(struct doctor *doctor)
 {
 	char sessions[300] = "";
 
@@ -175,10 +175,10 @@ static void look_at_digests(struct doctor *doctor)
 }
 
 const struct check queue_checks[] = {
-	{ look_at_maps },
-	{ look_at_for_ever },
-	{ look_at_kernel_timer },
-	{ look_at_hung_tasks },
-	{ look_at_digests },
+	{ check_unmanaged_maps },
+	{ check_indefinite_queueing },
+	{ check_kernel_timer },
+	{ check_hung_task_panic },
+	{ check_data_digests },
 	{ 0 },
 };

@@ -80,11 +80,11 @@ static int on_option(void *owner, const char *section, const char *key, const ch
 	for (size_t i = 0; i < ARRAY_SIZE(options); i++)
 		if (strcmp(options[i].section, section) == 0 && strcmp(options[i].key, key) == 0)
 			set(settings, &options[i], value);
-	settings->nbd_given = settings->nbd_given || strcmp(section, "nbd") == 0;
+	settings->has_nbd_options = settings->has_nbd_options || strcmp(section, "nbd") == 0;
 	return 1;
 }
 
-int64_t settings_hold_ms(const struct settings *settings)
+int64_t settings_queue_ms(const struct settings *settings)
 {
 	if (strcmp(settings->no_path, "queue") == 0)
 		return -1;

@@ -11,7 +11,7 @@
 #include "doctor.h"
 
 /* udev's search path. A file overrides files of the same name in later directories; see udev(7). */
-static const char *const folders[] = {
+static const char *const rules_dirs[] = {
 	"/etc/udev/rules.d",
 	"/run/udev/rules.d",
 	"/usr/local/lib/udev/rules.d",
@@ -23,20 +23,20 @@ static const char *const folders[] = {
  * Returns the directory from which udev loads @name, or NULL if the file is missing or masked by an
  * empty one.
  */
-static const char *rules_folder(const struct doctor *doctor, const char *name)
+static const char *find_rules_dir(const struct doctor *doctor, const char *name)
 {
 	char line[8];
 
-	for (size_t i = 0; i < ARRAY_SIZE(folders); i++)
-		if (machine_has(doctor, "%s/%s", folders[i], name))
-			return machine_read(doctor, line, sizeof(line), "%s/%s", folders[i],
+	for (size_t i = 0; i < ARRAY_SIZE(rules_dirs); i++)
+		if (machine_has(doctor, "%s/%s", rules_dirs[i], name))
+			return machine_read(doctor, line, sizeof(line), "%s/%s", rules_dirs[i],
 					    name) ?
-				       folders[i] :
+				       rules_dirs[i] :
 				       NULL;
 	return NULL;
 }
 
-static void look_at_udev(struct doctor *doctor)
+static void check_udev(struct doctor *doctor)
 {
 	if (machine_has(doctor, "/run/udev/control"))
 		found(doctor, LEVEL_OK, "udev", NULL, "it runs");
@@ -59,23 +59,23 @@ static void read_version(const struct doctor *doctor, const char *path, char out
 		fclose(file);
 }
 
-static void look_at_rules_file(struct doctor *doctor, const char *name)
+static void check_rules_file(struct doctor *doctor, const char *name)
 {
-	const char *folder = rules_folder(doctor, name);
+	const char *dir = find_rules_dir(doctor, name);
 	char path[PATH_MAX];
 	char version[32];
 
-	if (!folder) {
+	if (!dir) {
 		found(doctor, LEVEL_PROBLEM, name,
 		      "remove the file of this name from /etc/udev/rules.d, then `udevadm control "
 		      "--reload`",
 		      "an empty file hides it: LVM, md and blkid may take the disks below a map");
 		return;
 	}
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
 	read_version(doctor, path, version);
 	if (strcmp(version, PATHD_VERSION) == 0)
-		found(doctor, LEVEL_OK, name, NULL, "in %s, of this version", folder);
+		found(doctor, LEVEL_OK, name, NULL, "in %s, of this version", dir);
 	else
 		found(doctor, LEVEL_WARNING, name, "install the file that came with this version",
 		      "%s is of version %s, not %s", path, version, PATHD_VERSION);
@@ -91,23 +91,23 @@ static void add_name(struct doctor *doctor, const char *path, void *owner)
 	struct names *names = owner;
 
 	for (size_t i = 0; i < names->count; i++)
-		if (strcmp(names->names[i], last_name(path)) == 0)
+		if (strcmp(names->names[i], last_component(path)) == 0)
 			return;
-	if (names->count < ARRAY_SIZE(names->names) && strlen(last_name(path)) < 64)
-		strcpy(names->names[names->count++], last_name(path));
+	if (names->count < ARRAY_SIZE(names->names) && strlen(last_component(path)) < 64)
+		strcpy(names->names[names->count++], last_component(path));
 }
 
-static void look_at_rules(struct doctor *doctor)
+static void check_rules(struct doctor *doctor)
 {
 	struct names names = { 0 };
 	char pattern[64];
 
-	for (size_t i = 0; i < ARRAY_SIZE(folders); i++) {
-		snprintf(pattern, sizeof(pattern), "%s/*-pathd*.rules", folders[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(rules_dirs); i++) {
+		snprintf(pattern, sizeof(pattern), "%s/*-pathd*.rules", rules_dirs[i]);
 		machine_each(doctor, pattern, add_name, &names);
 	}
 	for (size_t i = 0; i < names.count; i++)
-		look_at_rules_file(doctor, names.names[i]);
+		check_rules_file(doctor, names.names[i]);
 	if (names.count == 0 && doctor->kernel_plane)
 		found(doctor, LEVEL_PROBLEM, "udev rules",
 		      "install pathd's rules (`meson install`), then `udevadm control --reload`",
@@ -117,9 +117,9 @@ static void look_at_rules(struct doctor *doctor)
 /*
  * These rules run `multipath -u`, which queries multipathd and can start it by socket activation.
  */
-static void look_at_multipath_rules(struct doctor *doctor)
+static void check_multipath_rules(struct doctor *doctor)
 {
-	if (doctor->kernel_plane && rules_folder(doctor, "60-multipath.rules"))
+	if (doctor->kernel_plane && find_rules_dir(doctor, "60-multipath.rules"))
 		found(doctor, LEVEL_NOTE, "60-multipath.rules",
 		      "`ln -s /dev/null /etc/udev/rules.d/60-multipath.rules` where multipathd is "
 		      "not used",
@@ -127,18 +127,18 @@ static void look_at_multipath_rules(struct doctor *doctor)
 		      "start multipathd");
 }
 
-static void look_at_partitions(struct doctor *doctor)
+static void check_kpartx_rules(struct doctor *doctor)
 {
-	if (doctor->kernel_plane && !rules_folder(doctor, "60-kpartx.rules"))
+	if (doctor->kernel_plane && !find_rules_dir(doctor, "60-kpartx.rules"))
 		found(doctor, LEVEL_NOTE, "partitions",
 		      "install the package kpartx where maps have partitions",
 		      "60-kpartx.rules is not there: partitions of maps get no devices");
 }
 
 const struct check udev_checks[] = {
-	{ look_at_udev },
-	{ look_at_rules },
-	{ look_at_multipath_rules },
-	{ look_at_partitions },
+	{ check_udev },
+	{ check_rules },
+	{ check_multipath_rules },
+	{ check_kpartx_rules },
 	{ 0 },
 };

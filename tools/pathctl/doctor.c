@@ -25,8 +25,8 @@ static const char *const level_names[] = {
 	[LEVEL_PROBLEM] = "problem",
 };
 
-static const struct check *const families[] = {
-	daemon_checks, kernel_checks, other_checks, udev_checks,
+static const struct check *const check_groups[] = {
+	daemon_checks, kernel_checks, conflict_checks, udev_checks,
 	queue_checks,  timer_checks,  network_checks, host_checks,
 };
 
@@ -42,10 +42,10 @@ void found(struct doctor *doctor, enum level level, const char *what, const char
 	va_end(arguments);
 	/* The text may quote files and sysfs attributes, whose content comes from other sources. */
 	utf8_clean(why);
-	give_text(finding, "level", level_names[level]);
-	give_text(finding, "what", what);
-	give_text(finding, "why", why);
-	give_text(finding, "remedy", remedy);
+	json_add_text(finding, "level", level_names[level]);
+	json_add_text(finding, "what", what);
+	json_add_text(finding, "why", why);
+	json_add_text(finding, "remedy", remedy);
 	json_object_array_add(doctor->findings, finding);
 	if (level > doctor->worst)
 		doctor->worst = level;
@@ -71,46 +71,46 @@ static void print(const struct screen *screen, struct json_object *findings)
 }
 
 /* Returns NULL if the call fails. Prints no error, because a check reports that as a finding. */
-static struct json_object *ask_quietly(struct context *context, const char *method)
+static struct json_object *call_quietly(struct context *context, const char *method)
 {
 	struct context quiet = *context;
-	struct json_object *answer = NULL;
-	FILE *nowhere = fopen("/dev/null", "we");
+	struct json_object *reply = NULL;
+	FILE *dev_null = fopen("/dev/null", "we");
 
-	if (!nowhere)
+	if (!dev_null)
 		return NULL;
-	quiet.errors = nowhere;
+	quiet.errors = dev_null;
 	quiet.json = false;
-	if (ask(&quiet, method, NULL, &answer) != STATUS_DONE) {
-		json_object_put(answer);
-		answer = NULL;
+	if (ask(&quiet, method, NULL, &reply) != STATUS_DONE) {
+		json_object_put(reply);
+		reply = NULL;
 	}
 	context->client = quiet.client;
 	context->error = quiet.error;
-	fclose(nowhere);
-	return answer;
+	fclose(dev_null);
+	return reply;
 }
 
 static void print_report(struct doctor *doctor)
 {
-	struct json_object *answer;
+	struct json_object *reply;
 
 	if (!doctor->context->json) {
 		print(&doctor->context->screen, doctor->findings);
 		return;
 	}
-	answer = json_object_new_object();
-	give_text(answer, "worst", level_names[doctor->worst]);
-	json_object_object_add(answer, "findings", json_object_get(doctor->findings));
-	print_json(doctor->context->screen.out, answer);
-	json_object_put(answer);
+	reply = json_object_new_object();
+	json_add_text(reply, "worst", level_names[doctor->worst]);
+	json_object_object_add(reply, "findings", json_object_get(doctor->findings));
+	print_json(doctor->context->screen.out, reply);
+	json_object_put(reply);
 }
 
 /*
  * The daemon's run directory may differ from the one in pathd.conf, so derive it from the socket
  * path.
  */
-static void take_run_dir(struct doctor *doctor)
+static void detect_run_dir(struct doctor *doctor)
 {
 	char path[PATH_MAX];
 
@@ -128,15 +128,15 @@ static enum status run(struct context *context, const struct arguments *argument
 	};
 
 	settings_read(&doctor);
-	conflict_look(doctor.root, &doctor.conflict);
-	doctor.status = ask_quietly(context, "GetStatus");
+	conflict_detect(doctor.root, &doctor.conflict);
+	doctor.status = call_quietly(context, "GetStatus");
 	if (doctor.status && live(&doctor))
-		take_run_dir(&doctor);
-	doctor.maps = doctor.status ? ask_quietly(context, "ListMaps") : NULL;
-	doctor.sessions = doctor.maps ? ask_quietly(context, "ListSessions") : NULL;
-	doctor.paths = doctor.sessions ? ask_quietly(context, "ListPaths") : NULL;
-	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
-		for (const struct check *check = families[i]; check->look; check++)
+		detect_run_dir(&doctor);
+	doctor.maps = doctor.status ? call_quietly(context, "ListMaps") : NULL;
+	doctor.sessions = doctor.maps ? call_quietly(context, "ListSessions") : NULL;
+	doctor.paths = doctor.sessions ? call_quietly(context, "ListPaths") : NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(check_groups); i++)
+		for (const struct check *check = check_groups[i]; check->look; check++)
 			check->look(&doctor);
 	print_report(&doctor);
 	json_object_put(doctor.status);

@@ -34,7 +34,7 @@ struct settings {
 	char no_path[16];
 	bool beside_multipathd;
 	bool reservations;
-	bool nbd_given; /* the [nbd] section sets at least one option */
+	bool has_nbd_options; /* the [nbd] section sets at least one option */
 	int64_t path_timeout_ms;
 	int64_t command_timeout_ms;
 	int64_t reconnect_max_ms;
@@ -64,7 +64,7 @@ struct check {
 /* One table per group of checks, in the order of the report. */
 extern const struct check daemon_checks[]; /* daemon: reachability, version, reported problems */
 extern const struct check kernel_checks[]; /* kernel features and the data plane */
-extern const struct check other_checks[];  /* iscsid, multipathd, their sessions and maps */
+extern const struct check conflict_checks[];  /* iscsid, multipathd, their sessions and maps */
 extern const struct check udev_checks[];   /* udev and its rules */
 extern const struct check queue_checks[];  /* queueing of I/O while no path is usable */
 extern const struct check timer_checks[];  /* conflicting timeouts */
@@ -89,7 +89,7 @@ bool machine_has(const struct doctor *doctor, const char *format, ...)
 bool machine_read(const struct doctor *doctor, char *out, size_t size, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 /** machine_number - read a decimal number from a file. Returns @fallback on failure. */
-int64_t machine_number(const struct doctor *doctor, int64_t otherwise, const char *format, ...)
+int64_t machine_number(const struct doctor *doctor, int64_t fallback, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /** machine_path - format a path with doctor->root in front. Returns @out, or NULL if too long. */
 const char *machine_path(const struct doctor *doctor, char *out, size_t size, const char *format,
@@ -111,11 +111,11 @@ void settings_read(struct doctor *doctor);
 /**
  * settings_queue_ms - how long I/O is queued without a path. -1 means indefinitely, 0 not at all.
  */
-int64_t settings_hold_ms(const struct settings *settings);
+int64_t settings_queue_ms(const struct settings *settings);
 
 /** last_component - return the part of @path after the last '/'. */
-const char *last_name(const char *path);
+const char *last_component(const char *path);
 /** is_pathd_session - whether pathd created the kernel session at the sysfs path @session. */
-bool session_is_ours(const struct doctor *doctor, const char *session);
+bool is_pathd_session(const struct doctor *doctor, const char *session);
 /** list_add - append @text to a comma-separated list. If it does not fit, append ", …" once. */
 void list_add(char *list, size_t size, const char *text);

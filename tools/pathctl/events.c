@@ -24,18 +24,18 @@ void event_print(const struct screen *screen, struct json_object *event)
 	fputc('\n', screen->out);
 }
 
-struct following {
+struct follow_options {
 	bool only_past;
 };
 
 /* A reply without an event marks the end of the stored events. */
-static bool on_answer(struct context *context, struct json_object *answer, void *owner)
+static bool on_reply(struct context *context, struct json_object *reply, void *owner)
 {
-	const struct following *following = owner;
-	struct json_object *event = member_of(answer, "event");
+	const struct follow_options *follow_options = owner;
+	struct json_object *event = member_of(reply, "event");
 
 	if (!event)
-		return !following->only_past;
+		return !follow_options->only_past;
 	if (context->json)
 		fprintf(context->screen.out, "%s\n",
 			json_object_to_json_string_ext(
@@ -49,7 +49,7 @@ static enum status run(struct context *context, const struct arguments *argument
 {
 	struct json_object *parameters = json_object_new_object();
 	struct json_object *wanted = json_object_new_array();
-	struct following following = { arguments_flag(arguments, "past") };
+	struct follow_options follow_options = { arguments_flag(arguments, "past") };
 	const char *after = arguments_value(arguments, "after");
 	long long sequence = 0;
 	enum status status = STATUS_DONE;
@@ -67,9 +67,9 @@ static enum status run(struct context *context, const struct arguments *argument
 		json_object_put(parameters);
 		return status;
 	}
-	if (after || following.only_past)
-		give_number(parameters, "after", sequence);
-	return follow(context, "Subscribe", parameters, on_answer, &following);
+	if (after || follow_options.only_past)
+		json_add_number(parameters, "after", sequence);
+	return follow(context, "Subscribe", parameters, on_reply, &follow_options);
 }
 
 static const struct option_spec options[] = {

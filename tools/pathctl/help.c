@@ -8,7 +8,7 @@
 const struct noun *const nouns[] = {
 	&noun_status,  &noun_portal,  &noun_isns,   &noun_ipsec,      &noun_instance,
 	&noun_target, &noun_login,      &noun_logout,
-	&noun_rescan,  &noun_session, &noun_connection, &noun_persistent, &noun_unit,
+	&noun_rescan,  &noun_session, &noun_connection, &noun_persistent, &noun_lun,
 	&noun_bind,    &noun_wait,    &noun_ping,
 	&noun_map,     &noun_path,    &noun_policy, &noun_pr,         &noun_scsi,
 	&noun_node,    &noun_chap,    &noun_stats,  &noun_events,     &noun_reload,

@@ -14,9 +14,9 @@
 #include "write.h"
 
 static const char *const verdicts[] = {
-	[PLAN_TAKEN] = "taken",
+	[PLAN_IMPORTED] = "taken",
 	[PLAN_NOT_NEEDED] = "not needed",
-	[PLAN_LOST] = "lost",
+	[PLAN_NOT_IMPORTED] = "lost",
 };
 
 /* Settings that cannot be imported are printed last, where the user will notice them. */
@@ -35,32 +35,32 @@ static void print(const struct screen *screen, const struct plan *plan)
 			fputc('\n', screen->out);
 			counts[verdict]++;
 		}
-	fprintf(screen->out, "%zu taken, %zu not needed, %zu lost\n", counts[PLAN_TAKEN],
-		counts[PLAN_NOT_NEEDED], counts[PLAN_LOST]);
+	fprintf(screen->out, "%zu taken, %zu not needed, %zu lost\n", counts[PLAN_IMPORTED],
+		counts[PLAN_NOT_NEEDED], counts[PLAN_NOT_IMPORTED]);
 }
 
 static void print_as_json(FILE *out, const struct plan *plan)
 {
-	struct json_object *answer = json_object_new_object();
+	struct json_object *reply = json_object_new_object();
 	struct json_object *lines = json_object_new_array();
 
 	for (size_t i = 0; i < plan->line_count; i++) {
 		struct json_object *line = json_object_new_object();
 
-		give_text(line, "verdict", verdicts[plan->lines[i].verdict]);
-		give_text(line, "what", plan->lines[i].what);
-		give_text(line, "how", plan->lines[i].how);
+		json_add_text(line, "verdict", verdicts[plan->lines[i].verdict]);
+		json_add_text(line, "what", plan->lines[i].what);
+		json_add_text(line, "how", plan->lines[i].how);
 		json_object_array_add(lines, line);
 	}
-	json_object_object_add(answer, "lines", lines);
-	print_json(out, answer);
-	json_object_put(answer);
+	json_object_object_add(reply, "lines", lines);
+	print_json(out, reply);
+	json_object_put(reply);
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
 {
 	const char *root = arguments_value(arguments, "root");
-	const bool changes_over = !(root && *root) && !arguments_flag(arguments, "files-only");
+	const bool migrates = !(root && *root) && !arguments_flag(arguments, "files-only");
 	const bool forced = arguments_flag(arguments, "force");
 	cleanup(plan_free) struct plan plan = { 0 };
 	struct fault fault = { 0 };
@@ -75,11 +75,11 @@ static enum status run(struct context *context, const struct arguments *argument
 		print(&context->screen, &plan);
 	if (arguments_flag(arguments, "dry-run"))
 		return STATUS_DONE;
-	if (!forced && changes_over && plan.lacks_login)
+	if (!forced && migrates && plan.lacks_login)
 		return complain(context, "--force does without",
 				"nothing was changed: a login that this host needs is lost, or its "
 				"credentials are");
-	if (!forced && changes_over && plan.lacks_map)
+	if (!forced && migrates && plan.lacks_map)
 		return complain(context, "--files-only leaves the maps to multipathd",
 				"nothing was changed: this host has a map that pathd does not drive");
 	if (!forced && import_drops_logins(&plan, root))
@@ -88,7 +88,7 @@ static enum status run(struct context *context, const struct arguments *argument
 				"no more");
 	if (import_write(&plan, root, &fault) < 0)
 		return complain(context, NULL, "%s", fault.text);
-	return changes_over ? changeover_run(context, "import") : STATUS_DONE;
+	return migrates ? changeover_run(context, "import") : STATUS_DONE;
 }
 
 static const struct option_spec options[] = {

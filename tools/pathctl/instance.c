@@ -19,13 +19,13 @@ static const struct table instance_table = {
 	.list = "instances",
 	.name = "name",
 	.columns = {
-		{ "INSTANCE", "name", NULL, COLUMN_KEPT },
-		{ "KIND", "kind", NULL, COLUMN_KEPT },
-		{ "DRIVER", "driver", NULL, COLUMN_KEPT },
-		{ "LINK", "link", NULL, COLUMN_KEPT },
-		{ "ADDRESS", "address", NULL, COLUMN_KEPT },
-		{ "MAC", "mac", NULL, COLUMN_SPARE },
-		{ "INITIATOR", "initiator", NULL, COLUMN_SPARE },
+		{ "INSTANCE", "name", NULL, COLUMN_REQUIRED },
+		{ "KIND", "kind", NULL, COLUMN_REQUIRED },
+		{ "DRIVER", "driver", NULL, COLUMN_REQUIRED },
+		{ "LINK", "link", NULL, COLUMN_REQUIRED },
+		{ "ADDRESS", "address", NULL, COLUMN_REQUIRED },
+		{ "MAC", "mac", NULL, COLUMN_OPTIONAL },
+		{ "INITIATOR", "initiator", NULL, COLUMN_OPTIONAL },
 	},
 };
 
@@ -33,16 +33,16 @@ static const struct table target_table = {
 	.list = "targets",
 	.name = "name",
 	.columns = {
-		{ "INSTANCE", "instance", NULL, COLUMN_KEPT },
-		{ "ENTRY", "entry", cell_number, COLUMN_KEPT },
-		{ "TARGET", "name", NULL, COLUMN_KEPT },
-		{ "PORTAL", "portal", NULL, COLUMN_KEPT },
-		{ "GROUP", "tag", cell_number, COLUMN_SPARE },
+		{ "INSTANCE", "instance", NULL, COLUMN_REQUIRED },
+		{ "ENTRY", "entry", cell_number, COLUMN_REQUIRED },
+		{ "TARGET", "name", NULL, COLUMN_REQUIRED },
+		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
+		{ "GROUP", "tag", cell_number, COLUMN_OPTIONAL },
 	},
 };
 
 /* If a driver has no value for an attribute, it fails the read or prints a null pointer. */
-static bool is_told(const char *text)
+static bool has_value(const char *text)
 {
 	return *text && strcmp(text, "(null)") != 0 && strcmp(text, "<NULL>") != 0;
 }
@@ -52,8 +52,8 @@ static void add_attribute(const struct doctor *machine, struct json_object *row,
 {
 	char text[256];
 
-	if (machine_read(machine, text, sizeof(text), "%s/%s", host, attribute) && is_told(text))
-		give_text(row, member, text);
+	if (machine_read(machine, text, sizeof(text), "%s/%s", host, attribute) && has_value(text))
+		json_add_text(row, member, text);
 }
 
 static struct json_object *add_row(struct json_object *rows, const char *name, const char *kind,
@@ -61,9 +61,9 @@ static struct json_object *add_row(struct json_object *rows, const char *name, c
 {
 	struct json_object *row = json_object_new_object();
 
-	give_text(row, "name", name);
-	give_text(row, "kind", kind);
-	give_text(row, "driver", driver);
+	json_add_text(row, "name", name);
+	json_add_text(row, "kind", kind);
+	json_add_text(row, "driver", driver);
 	json_object_array_add(rows, row);
 	return row;
 }
@@ -75,10 +75,10 @@ static void add_host(struct doctor *machine, const char *host, void *rows)
 
 	/* Skip the kernel's software initiators, which create one SCSI host per session. */
 	if (!machine_read(machine, driver, sizeof(driver), "/sys/class/scsi_host/%s/proc_name",
-			  last_name(host)) ||
+			  last_component(host)) ||
 	    strcmp(driver, "iscsi_tcp") == 0 || strcmp(driver, "iscsi_iser") == 0)
 		return;
-	row = add_row(rows, last_name(host), "offload", driver);
+	row = add_row(rows, last_component(host), "offload", driver);
 	add_attribute(machine, row, "link", host, "port_state");
 	add_attribute(machine, row, "address", host, "ipaddress");
 	add_attribute(machine, row, "mac", host, "hwaddress");
@@ -98,10 +98,10 @@ static void add_portal(const struct doctor *machine, struct json_object *row, co
 	char portal[96];
 
 	if (port > 0 && machine_read(machine, address, sizeof(address), "%s/ipaddress", connection) &&
-	    is_told(address)) {
+	    has_value(address)) {
 		snprintf(portal, sizeof(portal), strchr(address, ':') ? "[%s]:%u" : "%s:%u", address,
 			 (unsigned int)port);
-		give_text(row, "portal", portal);
+		json_add_text(row, "portal", portal);
 	}
 }
 
@@ -117,14 +117,14 @@ static void add_entry(struct doctor *machine, const char *session, void *rows)
 	unsigned int entry;
 	char text[256];
 
-	if (sscanf(last_name(session), "flashnode_sess-%u:%u", &host, &entry) != 2 ||
-	    !machine_read(machine, text, sizeof(text), "%s/targetname", session) || !is_told(text))
+	if (sscanf(last_component(session), "flashnode_sess-%u:%u", &host, &entry) != 2 ||
+	    !machine_read(machine, text, sizeof(text), "%s/targetname", session) || !has_value(text))
 		return;
 	row = json_object_new_object();
 	json_object_array_add(rows, row);
-	give_text(row, "name", text);
+	json_add_text(row, "name", text);
 	snprintf(text, sizeof(text), "host%u", host);
-	give_text(row, "instance", text);
+	json_add_text(row, "instance", text);
 	json_object_object_add(row, "entry", json_object_new_int64(entry));
 	snprintf(text, sizeof(text), FLASH "/flashnode_conn-%u:%u:0", host, entry);
 	add_portal(machine, row, text);
@@ -144,17 +144,17 @@ static enum status list_of(struct context *context, const struct arguments *argu
 	const char *root = arguments_value(arguments, "root");
 	struct doctor machine = { .context = context, .root = root ? root : "" };
 	const enum status status = table_choose(context, arguments, table);
-	struct json_object *answer;
+	struct json_object *reply;
 	struct json_object *rows;
 
 	if (status != STATUS_DONE)
 		return status;
-	answer = json_object_new_object();
+	reply = json_object_new_object();
 	rows = json_object_new_array();
-	json_object_object_add(answer, table->list, rows);
+	json_object_object_add(reply, table->list, rows);
 	add(&machine, rows);
-	print_list(context, arguments, table, answer);
-	json_object_put(answer);
+	print_list(context, arguments, table, reply);
+	json_object_put(reply);
 	return STATUS_DONE;
 }
 

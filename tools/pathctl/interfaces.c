@@ -93,13 +93,13 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 
 /* ---- dependencies between interfaces ---- */
 
-static bool needs(const char *name, const char *lower, int depth)
+static bool depends_on(const char *name, const char *lower, int depth)
 {
 	char path[300];
 	struct dirent *entry;
 	size_t lowers = 0;
-	size_t ending = 0;
-	DIR *folder;
+	size_t dependent = 0;
+	DIR *dir;
 	bool bond;
 
 	if (strcmp(name, lower) == 0)
@@ -107,19 +107,19 @@ static bool needs(const char *name, const char *lower, int depth)
 	snprintf(path, sizeof(path), "/sys/class/net/%s/bonding", name);
 	bond = access(path, F_OK) == 0;
 	snprintf(path, sizeof(path), "/sys/class/net/%s", name);
-	folder = depth < NESTED_MAX ? opendir(path) : NULL;
-	if (!folder)
+	dir = depth < NESTED_MAX ? opendir(path) : NULL;
+	if (!dir)
 		return false;
-	while ((entry = readdir(folder)))
+	while ((entry = readdir(dir)))
 		if (strncmp(entry->d_name, "lower_", 6) == 0) {
 			lowers++;
-			ending += needs(entry->d_name + 6, lower, depth + 1);
+			dependent += depends_on(entry->d_name + 6, lower, depth + 1);
 		}
-	closedir(folder);
-	return bond ? lowers > 0 && ending == lowers : ending > 0;
+	closedir(dir);
+	return bond ? lowers > 0 && dependent == lowers : dependent > 0;
 }
 
-bool interface_needs(const char *name, const char *lower)
+bool interface_depends_on(const char *name, const char *lower)
 {
-	return needs(name, lower, 0);
+	return depends_on(name, lower, 0);
 }

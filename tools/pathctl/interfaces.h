@@ -16,4 +16,4 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE]);
  * This is true for @lower itself and for a VLAN or bridge on top of it. A bond goes down only if
  * all of its members do.
  */
-bool interface_needs(const char *name, const char *lower);
+bool interface_depends_on(const char *name, const char *lower);

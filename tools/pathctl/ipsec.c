@@ -14,11 +14,11 @@ static const struct table portal_table = {
 	.empty = "no portal needs IPsec; `pathctl ipsec add ADDRESS` says that one does",
 	.failed = "failed",
 	.columns = {
-		{ "PORTAL", "name", NULL, COLUMN_KEPT },
-		{ "STATE", "state", NULL, COLUMN_KEPT },
-		{ "KEYS", "keys", NULL, COLUMN_KEPT },
-		{ "SESSIONS", "sessions", cell_number, COLUMN_SPARE },
-		{ "NOTE", "last_error", NULL, COLUMN_FOLDED },
+		{ "PORTAL", "name", NULL, COLUMN_REQUIRED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "KEYS", "keys", NULL, COLUMN_REQUIRED },
+		{ "SESSIONS", "sessions", cell_number, COLUMN_OPTIONAL },
+		{ "NOTE", "last_error", NULL, COLUMN_WRAPPED },
 	},
 };
 
@@ -26,8 +26,8 @@ static struct json_object *name_portal(const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "portal", arguments_word(arguments, 0));
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_text(parameters, "portal", arguments_word(arguments, 0));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return parameters;
 }
 

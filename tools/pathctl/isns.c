@@ -30,12 +30,12 @@ static const struct table server_table = {
 	.empty = "no iSNS servers; `pathctl isns add ADDRESS` adds one",
 	.failed = "failed",
 	.columns = {
-		{ "SERVER", "name", NULL, COLUMN_KEPT },
-		{ "STATE", "state", NULL, COLUMN_KEPT },
-		{ "TARGETS", "targets", cell_number, COLUMN_KEPT },
-		{ "ASKED", "last_discovery_us", cell_ago, COLUMN_SPARE },
-		{ "CHANGES", "notification_port", format_changes, COLUMN_SPARE },
-		{ "NOTE", "last_error", format_note, COLUMN_FOLDED },
+		{ "SERVER", "name", NULL, COLUMN_REQUIRED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
+		{ "ASKED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
+		{ "CHANGES", "notification_port", format_changes, COLUMN_OPTIONAL },
+		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
 	},
 };
 
@@ -43,7 +43,7 @@ static struct json_object *name_server(const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "server", arguments_word(arguments, 0));
+	json_add_text(parameters, "server", arguments_word(arguments, 0));
 	return parameters;
 }
 
@@ -56,7 +56,7 @@ static enum status run_add(struct context *context, const struct arguments *argu
 {
 	struct json_object *parameters = name_server(arguments);
 
-	give_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
+	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
 	return show_results(context, "AddIsnsServer", parameters, "targets",
 			    "added; it reports no targets: is this host in a discovery domain with some?");
 }

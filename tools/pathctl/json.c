@@ -46,18 +46,18 @@ struct json_object *element_of(struct json_object *object, const char *name, siz
 		       NULL;
 }
 
-void give_text(struct json_object *object, const char *name, const char *value)
+void json_add_text(struct json_object *object, const char *name, const char *value)
 {
 	if (value)
 		json_object_object_add(object, name, json_object_new_string(value));
 }
 
-void give_number(struct json_object *object, const char *name, int64_t value)
+void json_add_number(struct json_object *object, const char *name, int64_t value)
 {
 	json_object_object_add(object, name, json_object_new_int64(value));
 }
 
-void give_flag(struct json_object *object, const char *name, bool value)
+void json_add_flag(struct json_object *object, const char *name, bool value)
 {
 	if (value)
 		json_object_object_add(object, name, json_object_new_boolean(true));

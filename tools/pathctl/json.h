@@ -21,6 +21,6 @@ size_t length_of(struct json_object *object, const char *name);
 struct json_object *element_of(struct json_object *object, const char *name, size_t index);
 
 /** Add a member to @object. A NULL string or a false flag adds nothing. */
-void give_text(struct json_object *object, const char *name, const char *value);
-void give_number(struct json_object *object, const char *name, int64_t value);
-void give_flag(struct json_object *object, const char *name, bool value);
+void json_add_text(struct json_object *object, const char *name, const char *value);
+void json_add_number(struct json_object *object, const char *name, int64_t value);
+void json_add_flag(struct json_object *object, const char *name, bool value);

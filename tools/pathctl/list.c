@@ -14,41 +14,41 @@ const struct option_spec list_options[] = {
 };
 
 static void print_names(const struct screen *screen, const struct table *table,
-			struct json_object *answer)
+			struct json_object *reply)
 {
-	for (size_t i = 0; i < length_of(answer, table->list); i++) {
-		print_safe(screen->out, text_of(element_of(answer, table->list, i), table->name),
+	for (size_t i = 0; i < length_of(reply, table->list); i++) {
+		print_safe(screen->out, text_of(element_of(reply, table->list, i), table->name),
 			   screen->utf8);
 		fputc('\n', screen->out);
 	}
 }
 
 void print_list(struct context *context, const struct arguments *arguments, const struct table *table,
-		struct json_object *answer)
+		struct json_object *reply)
 {
 	if (context->json)
-		print_json(context->screen.out, answer);
+		print_json(context->screen.out, reply);
 	else if (arguments_flag(arguments, "names"))
-		print_names(&context->screen, table, answer);
+		print_names(&context->screen, table, reply);
 	else
-		table_print(table, &context->screen, answer);
+		table_print(table, &context->screen, reply);
 }
 
 enum status show_list(struct context *context, const struct arguments *arguments,
 		      const char *method, struct json_object *parameters,
 		      const struct table *table)
 {
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	enum status status = table_choose(context, arguments, table);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	status = ask(context, method, parameters, &answer);
+	status = ask(context, method, parameters, &reply);
 	if (status == STATUS_DONE)
-		print_list(context, arguments, table, answer);
-	json_object_put(answer);
+		print_list(context, arguments, table, reply);
+	json_object_put(reply);
 	return status;
 }
 

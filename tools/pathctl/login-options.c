@@ -31,7 +31,7 @@ enum status number_parse(struct context *context, const char *name, const char *
 		return STATUS_DONE;
 	}
 	snprintf(hint, sizeof(hint), "allowed: %lld to %lld", least, most);
-	return misuse(context, hint, "%s %s: not accepted", name, text);
+	return usage_error(context, hint, "%s %s: not accepted", name, text);
 }
 
 /* A file that every user on this host can read does not keep a secret. */
@@ -77,7 +77,7 @@ enum status secret_load(struct context *context, const char *path, struct json_o
 	return STATUS_DONE;
 }
 
-static enum status give_word(struct context *context, const struct login_option *option,
+static enum status add_enum_option(struct context *context, const struct login_option *option,
 			     const char *value, struct json_object *options)
 {
 	char allowed[120] = "allowed:";
@@ -86,16 +86,16 @@ static enum status give_word(struct context *context, const struct login_option 
 	for (uint32_t i = 0; i <= option->most; i++) {
 		if (strcasecmp(option->words[i], value) == 0) {
 			login_word_format(option->words[i], word, sizeof(word));
-			give_text(options, option->member, word);
+			json_add_text(options, option->member, word);
 			return STATUS_DONE;
 		}
 		snprintf(allowed + strlen(allowed), sizeof(allowed) - strlen(allowed), "%s %s",
 			 i > 0 ? "," : "", option->words[i]);
 	}
-	return misuse(context, allowed, "--%s %s: not accepted", option->option, value);
+	return usage_error(context, allowed, "--%s %s: not accepted", option->option, value);
 }
 
-static enum status give_option(struct context *context, const struct arguments *arguments,
+static enum status add_option(struct context *context, const struct arguments *arguments,
 			       const struct login_option *option, struct json_object *options)
 {
 	const char *value = arguments_value(arguments, option->option);
@@ -105,15 +105,15 @@ static enum status give_option(struct context *context, const struct arguments *
 	if (!value)
 		return STATUS_DONE;
 	if (option->words)
-		return give_word(context, option, value, options);
+		return add_enum_option(context, option, value, options);
 	snprintf(name, sizeof(name), "--%s", option->option);
 	if (number_parse(context, name, value, option->least, option->most, &number) != STATUS_DONE)
 		return STATUS_USAGE;
-	give_number(options, option->member, number);
+	json_add_number(options, option->member, number);
 	return STATUS_DONE;
 }
 
-static enum status give_auth(struct context *context, const struct arguments *arguments,
+static enum status add_auth(struct context *context, const struct arguments *arguments,
 			     struct json_object *options)
 {
 	const char *secret = arguments_value(arguments, "secret-file");
@@ -123,53 +123,53 @@ static enum status give_auth(struct context *context, const struct arguments *ar
 
 	if (arguments_flag(arguments, "no-auth")) {
 		if (secret || mutual || user)
-			return misuse(context, NULL, "--no-auth excludes users and secrets");
-		give_text(options, "auth", "none");
+			return usage_error(context, NULL, "--no-auth excludes users and secrets");
+		json_add_text(options, "auth", "none");
 		return STATUS_DONE;
 	}
 	if (!secret) {
 		if (user || mutual || arguments_flag(arguments, "target-user") ||
 		    arguments_flag(arguments, "one-way"))
-			return misuse(context, "the secret comes from a file or standard input (-)",
+			return usage_error(context, "the secret comes from a file or standard input (-)",
 				      "--secret-file is missing");
 		return STATUS_DONE;
 	}
 	if (mutual && strcmp(secret, "-") == 0 && strcmp(mutual, "-") == 0)
-		return misuse(context, "put one of them into a file",
+		return usage_error(context, "put one of them into a file",
 			      "both secrets cannot come from standard input");
 	if (!mutual && arguments_flag(arguments, "target-user"))
-		return misuse(context, NULL, "--target-user needs --target-secret-file");
+		return usage_error(context, NULL, "--target-user needs --target-secret-file");
 	if (mutual && arguments_flag(arguments, "one-way"))
-		return misuse(context, NULL, "--one-way excludes --target-secret-file");
+		return usage_error(context, NULL, "--one-way excludes --target-secret-file");
 	if (secret_load(context, secret, &text) != STATUS_DONE)
 		return STATUS_FAILED;
 	json_object_object_add(options, "secret", text);
-	give_flag(options, "one_way", arguments_flag(arguments, "one-way"));
-	give_text(options, "user", user);
-	give_text(options, "auth", mutual ? "mutual_chap" : "chap");
+	json_add_flag(options, "one_way", arguments_flag(arguments, "one-way"));
+	json_add_text(options, "user", user);
+	json_add_text(options, "auth", mutual ? "mutual_chap" : "chap");
 	if (!mutual)
 		return STATUS_DONE;
 	if (secret_load(context, mutual, &text) != STATUS_DONE)
 		return STATUS_FAILED;
 	json_object_object_add(options, "target_secret", text);
-	give_text(options, "target_user", arguments_value(arguments, "target-user"));
+	json_add_text(options, "target_user", arguments_value(arguments, "target-user"));
 	return STATUS_DONE;
 }
 
-enum status login_options_give(struct context *context, const struct arguments *arguments,
+enum status add_login_options(struct context *context, const struct arguments *arguments,
 			       struct json_object *parameters)
 {
 	struct json_object *options = json_object_new_object();
 	const char *sessions = arguments_value(arguments, "sessions");
-	enum status status = give_auth(context, arguments, options);
+	enum status status = add_auth(context, arguments, options);
 	long long count;
 
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT && status == STATUS_DONE; i++)
-		status = give_option(context, arguments, &login_option_table[i], options);
+		status = add_option(context, arguments, &login_option_table[i], options);
 	if (status == STATUS_DONE && sessions) {
 		status = number_parse(context, "--sessions", sessions, 1, 1024, &count);
 		if (status == STATUS_DONE)
-			give_number(options, "sessions", count);
+			json_add_number(options, "sessions", count);
 	}
 	if (status == STATUS_DONE && json_object_object_length(options) > 0)
 		json_object_object_add(parameters, "options", json_object_get(options));

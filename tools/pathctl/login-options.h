@@ -10,7 +10,7 @@ struct context;
 struct json_object;
 
 /* clang-format off */
-#define LOGIN_OPTION_SPEC(name, number, option, member, column, least, most, words, value, help) \
+#define LOGIN_OPTION_SPEC(name, number, option, member, column, min, max, words, value, help) \
 	{ option, value, help, false },
 #define LOGIN_OPTIONS                                                                              \
 	{ "user", "NAME", "CHAP user name (default with a secret: the initiator name)", false },   \
@@ -27,7 +27,7 @@ struct json_object;
  *
  * Adds nothing if none was given. Returns STATUS_DONE, or another status after printing the error.
  */
-enum status login_options_give(struct context *context, const struct arguments *arguments,
+enum status add_login_options(struct context *context, const struct arguments *arguments,
 			       struct json_object *parameters);
 
 /**
@@ -41,4 +41,4 @@ enum status secret_load(struct context *context, const char *path, struct json_o
  * @name: names the argument in the error message, for example "--count"
  */
 enum status number_parse(struct context *context, const char *name, const char *text,
-			 long long least, long long most, long long *out);
+			 long long min, long long max, long long *out);

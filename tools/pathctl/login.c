@@ -9,7 +9,7 @@
 #include "which.h"
 
 /* Adds all values of a repeatable option to @parameters as an array. */
-static void give_texts(struct json_object *parameters, const char *member,
+static void add_option_values(struct json_object *parameters, const char *member,
 		       const struct arguments *arguments, const char *option)
 {
 	struct json_object *texts = json_object_new_array();
@@ -26,39 +26,39 @@ static void give_texts(struct json_object *parameters, const char *member,
 static enum status run_login(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	enum status status = login_options_give(context, arguments, parameters);
+	enum status status = add_login_options(context, arguments, parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "target", arguments_word(arguments, 0));
-	give_texts(parameters, "portals", arguments, "portal");
-	give_texts(parameters, "from", arguments, "from");
-	give_flag(parameters, "unlisted", arguments_flag(arguments, "unlisted"));
-	give_flag(parameters, "persistent", arguments_flag(arguments, "persistent"));
-	give_flag(parameters, "persistent_only", arguments_flag(arguments, "persistent-only"));
-	give_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	add_option_values(parameters, "portals", arguments, "portal");
+	add_option_values(parameters, "from", arguments, "from");
+	json_add_flag(parameters, "unlisted", arguments_flag(arguments, "unlisted"));
+	json_add_flag(parameters, "persistent", arguments_flag(arguments, "persistent"));
+	json_add_flag(parameters, "persistent_only", arguments_flag(arguments, "persistent-only"));
+	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
 	return show_results(context, "Login", parameters, "results", NULL);
 }
 
 static enum status run_logout(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	const enum status status = which_give(context, arguments, parameters);
+	const enum status status = session_selector_add(context, arguments, parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return show_results(context, "Logout", parameters, "results", "no sessions");
 }
 
 static enum status run_rescan(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	const enum status status = which_give(context, arguments, parameters);
+	const enum status status = session_selector_add(context, arguments, parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
@@ -79,13 +79,13 @@ static const struct option_spec login_options[] = {
 };
 
 static const struct option_spec logout_options[] = {
-	WHICH_OPTIONS,
+	SESSION_SELECTOR_OPTIONS,
 	{ "force", NULL, "also when a map in use loses its last path", false },
 	{ 0 },
 };
 
 static const struct option_spec rescan_options[] = {
-	WHICH_OPTIONS,
+	SESSION_SELECTOR_OPTIONS,
 	{ 0 },
 };
 

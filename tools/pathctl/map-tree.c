@@ -96,7 +96,7 @@ static void print_wait_note(const struct screen *screen, struct json_object *map
 	tree_note(screen, "", "waiting", text);
 }
 
-static void print_unit_notes(const struct screen *screen, struct json_object *map)
+static void print_lun_notes(const struct screen *screen, struct json_object *map)
 {
 	char size[32];
 	char text[400];
@@ -170,37 +170,37 @@ static int64_t group_of(struct json_object *path)
 /*
  * Prints the path group of paths @first to @last. @rows starts with their lines; returns the rest.
  */
-static const char *print_group(const struct screen *screen, struct json_object *answer,
+static const char *print_group(const struct screen *screen, struct json_object *reply,
 			       const char *rows, size_t first, size_t last)
 {
-	const int64_t group = group_of(element_of(answer, "paths", first));
-	const bool last_group = last + 1 == length_of(answer, "paths");
+	const int64_t group = group_of(element_of(reply, "paths", first));
+	const bool last_group = last + 1 == length_of(reply, "paths");
 	char prefix[TREE_PREFIX_MAX];
 	bool in_use = false;
 
 	for (size_t i = first; i <= last; i++)
-		in_use = in_use || flag_of(element_of(answer, "paths", i), "in_use");
+		in_use = in_use || flag_of(element_of(reply, "paths", i), "in_use");
 	tree_branch(screen, "", last_group);
 	if (group == NO_GROUP)
 		fputs("in no group", screen->out);
 	else
 		fprintf(screen->out, "group %lld%s", (long long)group, in_use ? "  in use" : "");
 	fputc('\n', screen->out);
-	tree_deeper(screen, "", last_group, prefix);
+	tree_child_prefix(screen, "", last_group, prefix);
 	return tree_rows(screen, prefix, rows, last - first + 1);
 }
 
-void map_print_tree(const struct screen *screen, struct json_object *answer)
+void map_print_tree(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *map = member_of(answer, "map");
-	const size_t count = length_of(answer, "paths");
-	cleanup(freep) char *rows = path_rows(screen, answer, 2 * TREE_INDENT);
+	struct json_object *map = member_of(reply, "map");
+	const size_t count = length_of(reply, "paths");
+	cleanup(freep) char *rows = path_rows(screen, reply, 2 * TREE_INDENT);
 	const char *rest = rows;
 
 	print_safe(screen->out, text_of(map, "name"), screen->utf8);
 	fprintf(screen->out, "  %s, %lld of %lld paths usable\n", text_of(map, "state"),
 		(long long)number_of(map, "paths_usable"), (long long)number_of(map, "paths"));
-	print_unit_notes(screen, map);
+	print_lun_notes(screen, map);
 	print_policy_note(screen, map);
 	print_timers_note(screen, map);
 	print_wait_note(screen, map);
@@ -208,12 +208,12 @@ void map_print_tree(const struct screen *screen, struct json_object *answer)
 	print_traffic_note(screen, map);
 	print_event_note(screen, map);
 	for (size_t first = 0; first < count;) {
-		const int64_t group = group_of(element_of(answer, "paths", first));
+		const int64_t group = group_of(element_of(reply, "paths", first));
 		size_t last = first;
 
-		while (last + 1 < count && group_of(element_of(answer, "paths", last + 1)) == group)
+		while (last + 1 < count && group_of(element_of(reply, "paths", last + 1)) == group)
 			last++;
-		rest = print_group(screen, answer, rest, first, last);
+		rest = print_group(screen, reply, rest, first, last);
 		first = last + 1;
 	}
 }
@@ -233,7 +233,7 @@ static void format_paths(struct cell *cell)
 		 (long long)number_of(cell->row, "paths"));
 }
 
-static void format_unit(struct cell *cell)
+static void format_product(struct cell *cell)
 {
 	snprintf(cell->text, sizeof(cell->text), "%s %s", text_of(cell->row, "vendor"),
 		 text_of(cell->row, "product"));
@@ -247,15 +247,15 @@ const struct table map_table = {
 	.failed = "queueing failing",
 	.degraded = "new degraded",
 	.columns = {
-		{ "MAP", "name", format_map_name, COLUMN_FOLDED },
-		{ "DEVICE", "device", NULL, COLUMN_KEPT },
-		{ "STATE", "state", NULL, COLUMN_KEPT },
-		{ "SIZE", "size_bytes", cell_bytes, COLUMN_KEPT },
-		{ "PATHS", "paths", format_paths, COLUMN_KEPT },
-		{ "POLICY", "policy", NULL, COLUMN_SPARE },
-		{ "CLIENTS", "stats.clients", cell_number, COLUMN_SPARE },
-		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_SPARE },
-		{ "UNIT", "vendor", format_unit, COLUMN_SPARE },
-		{ "IDENTITY", "identity", NULL, COLUMN_SPARE },
+		{ "MAP", "name", format_map_name, COLUMN_WRAPPED },
+		{ "DEVICE", "device", NULL, COLUMN_REQUIRED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "SIZE", "size_bytes", cell_bytes, COLUMN_REQUIRED },
+		{ "PATHS", "paths", format_paths, COLUMN_REQUIRED },
+		{ "POLICY", "policy", NULL, COLUMN_OPTIONAL },
+		{ "CLIENTS", "stats.clients", cell_number, COLUMN_OPTIONAL },
+		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },
+		{ "UNIT", "vendor", format_product, COLUMN_OPTIONAL },
+		{ "IDENTITY", "identity", NULL, COLUMN_OPTIONAL },
 	},
 };

@@ -16,11 +16,11 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListMaps", NULL, &map_table);
 }
 
-static void print_all(const struct screen *screen, struct json_object *answer, bool first)
+static void print_all(const struct screen *screen, struct json_object *reply, bool first)
 {
 	if (!first)
 		fputc('\n', screen->out);
-	map_print_tree(screen, answer);
+	map_print_tree(screen, reply);
 }
 
 /* Prints every map in turn, for `map show` without a name. */
@@ -33,15 +33,15 @@ static enum status show_all(struct context *context)
 		table_print(&map_table, &context->screen, maps);
 	for (size_t i = 0; status == STATUS_DONE && i < length_of(maps, "maps"); i++) {
 		struct json_object *parameters = json_object_new_object();
-		struct json_object *answer = NULL;
+		struct json_object *reply = NULL;
 
-		give_text(parameters, "map", text_of(element_of(maps, "maps", i), "name"));
-		status = ask(context, "GetMap", parameters, &answer);
+		json_add_text(parameters, "map", text_of(element_of(maps, "maps", i), "name"));
+		status = ask(context, "GetMap", parameters, &reply);
 		if (status == STATUS_DONE && context->json)
-			print_json(context->screen.out, answer);
+			print_json(context->screen.out, reply);
 		else if (status == STATUS_DONE)
-			print_all(&context->screen, answer, i == 0);
-		json_object_put(answer);
+			print_all(&context->screen, reply, i == 0);
+		json_object_put(reply);
 	}
 	json_object_put(maps);
 	return status;
@@ -51,7 +51,7 @@ static struct json_object *map_parameters(const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	return parameters;
 }
 
@@ -66,7 +66,7 @@ static enum status run_rename(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = map_parameters(arguments);
 
-	give_text(parameters, "name", arguments_word(arguments, 1));
+	json_add_text(parameters, "name", arguments_word(arguments, 1));
 	return show(context, "RenameMap", parameters, NULL);
 }
 
@@ -74,7 +74,7 @@ static enum status run_alias(struct context *context, const struct arguments *ar
 {
 	struct json_object *parameters = map_parameters(arguments);
 
-	give_text(parameters, "alias", arguments_word(arguments, 1));
+	json_add_text(parameters, "alias", arguments_word(arguments, 1));
 	return show(context, "SetMapAlias", parameters, NULL);
 }
 
@@ -82,7 +82,7 @@ static enum status run_switch(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = map_parameters(arguments);
 
-	give_text(parameters, "path", arguments_word(arguments, 1));
+	json_add_text(parameters, "path", arguments_word(arguments, 1));
 	return show(context, "SwitchMap", parameters, NULL);
 }
 
@@ -90,27 +90,27 @@ static enum status run_remove(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = map_parameters(arguments);
 
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return show(context, "RemoveMap", parameters, NULL);
 }
 
 /* Parses the value of --no-path: auto, fail, queue, or a timeout in milliseconds. */
-static enum status give_no_path(struct context *context, const char *text,
+static enum status add_no_path(struct context *context, const char *text,
 				struct json_object *parameters)
 {
 	long long timeout_ms;
 
 	if (strcmp(text, "auto") == 0 || strcmp(text, "fail") == 0 || strcmp(text, "queue") == 0) {
-		give_text(parameters, "no_path", text);
+		json_add_text(parameters, "no_path", text);
 		return STATUS_DONE;
 	}
 	if (text[0] < '0' || text[0] > '9')
-		return misuse(context, "allowed: auto, fail, queue, or 1 to 86400000 milliseconds",
+		return usage_error(context, "allowed: auto, fail, queue, or 1 to 86400000 milliseconds",
 			      "--no-path %s: not accepted", text);
 	if (number_parse(context, "--no-path", text, 1, NO_PATH_MAX_MS, &timeout_ms) != STATUS_DONE)
 		return STATUS_USAGE;
-	give_text(parameters, "no_path", "timeout");
-	give_number(parameters, "no_path_timeout_ms", timeout_ms);
+	json_add_text(parameters, "no_path", "timeout");
+	json_add_number(parameters, "no_path_timeout_ms", timeout_ms);
 	return STATUS_DONE;
 }
 
@@ -122,14 +122,14 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	enum status status = STATUS_DONE;
 
 	if (!no_path && !failback)
-		status = misuse(context, "--failback or --no-path", "nothing to set");
+		status = usage_error(context, "--failback or --no-path", "nothing to set");
 	if (no_path)
-		status = give_no_path(context, no_path, parameters);
+		status = add_no_path(context, no_path, parameters);
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "failback", failback);
+	json_add_text(parameters, "failback", failback);
 	return show(context, "SetMap", parameters, NULL);
 }
 
@@ -139,9 +139,9 @@ static const struct table gone_table = {
 	.name = "name",
 	.empty = "none",
 	.columns = {
-		{ "MAP", "name", NULL, COLUMN_KEPT },
-		{ "TARGET", "target", NULL, COLUMN_FOLDED },
-		{ "IDENTITY", "identity", NULL, COLUMN_KEPT },
+		{ "MAP", "name", NULL, COLUMN_REQUIRED },
+		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
+		{ "IDENTITY", "identity", NULL, COLUMN_REQUIRED },
 	},
 };
 
@@ -154,7 +154,7 @@ static enum status run_forget(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = map_parameters(arguments);
 
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return show(context, "ForgetMap", parameters, NULL);
 }
 

@@ -6,7 +6,7 @@ struct screen;
 struct table;
 
 /** map_print_tree - print a GetMap reply as a tree of the map, its path groups and their paths. */
-void map_print_tree(const struct screen *screen, struct json_object *answer);
+void map_print_tree(const struct screen *screen, struct json_object *reply);
 
 /** map_policy_source - describe where a policy was set: "built in", "pathd.conf", … */
 const char *map_policy_source(const char *source);

@@ -13,10 +13,10 @@
 #include "json.h"
 #include "login-options.h"
 
-static void print_name(const struct screen *screen, struct json_object *answer)
+static void print_name(const struct screen *screen, struct json_object *reply)
 {
-	fprintf(screen->out, "%s\n", text_of(answer, "name"));
-	print_unchanged(screen, answer);
+	fprintf(screen->out, "%s\n", text_of(reply, "name"));
+	print_unchanged(screen, reply);
 }
 
 static const char *or_unset(const char *text)
@@ -25,15 +25,15 @@ static const char *or_unset(const char *text)
 }
 
 /* A node that does not use reservations has no IDs, so omit that line. */
-static void print_node(const struct screen *screen, struct json_object *answer)
+static void print_node(const struct screen *screen, struct json_object *reply)
 {
-	const char *cluster_id = text_of(answer, "cluster_id");
-	const char *node_id = text_of(answer, "node_id");
+	const char *cluster_id = text_of(reply, "cluster_id");
+	const char *node_id = text_of(reply, "node_id");
 
-	print_name(screen, answer);
+	print_name(screen, reply);
 	if (*cluster_id || *node_id)
 		fprintf(screen->out, "cluster id %s, node id %s, reservation key %s\n",
-			or_unset(cluster_id), or_unset(node_id), or_unset(text_of(answer, "key")));
+			or_unset(cluster_id), or_unset(node_id), or_unset(text_of(reply, "key")));
 }
 
 static enum status run_show(struct context *context, const struct arguments *arguments)
@@ -45,18 +45,18 @@ static enum status run_set_name(struct context *context, const struct arguments 
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "name", arguments_word(arguments, 0));
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_text(parameters, "name", arguments_word(arguments, 0));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return show(context, "SetNodeName", parameters, print_name);
 }
 
-static void print_key(const struct screen *screen, struct json_object *answer)
+static void print_key(const struct screen *screen, struct json_object *reply)
 {
-	const char *key = text_of(answer, "key");
+	const char *key = text_of(reply, "key");
 
 	fprintf(screen->out, "%s\n",
 		*key ? key : "no key yet: it is made of cluster id and node id");
-	print_unchanged(screen, answer);
+	print_unchanged(screen, reply);
 }
 
 static enum status run_cluster_id(struct context *context, const struct arguments *arguments)
@@ -67,9 +67,9 @@ static enum status run_cluster_id(struct context *context, const struct argument
 	uint64_t cluster_id;
 
 	if (reservation_cluster_parse(text, &cluster_id, &fault) < 0)
-		return misuse(context, NULL, "%s", fault.text);
+		return usage_error(context, NULL, "%s", fault.text);
 	parameters = json_object_new_object();
-	give_text(parameters, "cluster_id", text);
+	json_add_text(parameters, "cluster_id", text);
 	return show(context, "SetNodeIds", parameters, print_key);
 }
 
@@ -80,9 +80,9 @@ static enum status run_id(struct context *context, const struct arguments *argum
 	uint16_t node_id;
 
 	if (reservation_node_parse(arguments_word(arguments, 0), &node_id, &fault) < 0)
-		return misuse(context, NULL, "%s", fault.text);
+		return usage_error(context, NULL, "%s", fault.text);
 	parameters = json_object_new_object();
-	give_number(parameters, "node_id", node_id);
+	json_add_number(parameters, "node_id", node_id);
 	return show(context, "SetNodeIds", parameters, print_key);
 }
 
@@ -118,7 +118,7 @@ static enum status run_chap_set(struct context *context, const struct arguments 
 	enum status status;
 
 	if (!file)
-		return misuse(context, "the secret comes from a file or standard input (-)",
+		return usage_error(context, "the secret comes from a file or standard input (-)",
 			      "--secret-file is missing");
 	status = secret_load(context, file, &secret);
 	if (status != STATUS_DONE)

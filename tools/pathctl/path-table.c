@@ -68,7 +68,7 @@ static void format_errors(struct cell *cell)
 		 (long long)number_of(member_of(cell->row, "stats"), "errors"));
 }
 
-static void format_marks(struct cell *cell)
+static void format_flags(struct cell *cell)
 {
 	struct json_object *path = cell->row;
 	const char *role = text_of(path, "role");
@@ -99,17 +99,17 @@ static const struct table tree_table = {
 	.failed = PATH_STATES_FAILED,
 	.degraded = PATH_STATES_DEGRADED,
 	.columns = {
-		{ "PATH", "name", format_name, COLUMN_KEPT },
-		{ "STATE", "state", cell_path_state, COLUMN_KEPT },
-		{ "SESSION", "session", format_session, COLUMN_KEPT },
-		{ "IN FLIGHT", "stats.inflight", format_in_flight, COLUMN_SPARE },
-		{ "ERRORS", "stats.errors", format_errors, COLUMN_KEPT },
-		{ "MARKS", "role", format_marks, COLUMN_KEPT },
-		{ "LAST EVENT", "last_event", format_event, COLUMN_KEPT },
+		{ "PATH", "name", format_name, COLUMN_REQUIRED },
+		{ "STATE", "state", cell_path_state, COLUMN_REQUIRED },
+		{ "SESSION", "session", format_session, COLUMN_REQUIRED },
+		{ "IN FLIGHT", "stats.inflight", format_in_flight, COLUMN_OPTIONAL },
+		{ "ERRORS", "stats.errors", format_errors, COLUMN_REQUIRED },
+		{ "MARKS", "role", format_flags, COLUMN_REQUIRED },
+		{ "LAST EVENT", "last_event", format_event, COLUMN_REQUIRED },
 	},
 };
 
-char *path_rows(const struct screen *screen, struct json_object *answer, size_t indent)
+char *path_rows(const struct screen *screen, struct json_object *reply, size_t indent)
 {
-	return table_rows(&tree_table, screen, answer, indent);
+	return table_rows(&tree_table, screen, reply, indent);
 }

@@ -19,4 +19,4 @@ void cell_path_group(struct cell *cell);
 void cell_portal(struct cell *cell);
 
 /** path_rows - format the paths in @reply with table_rows(). The caller frees the result. */
-char *path_rows(const struct screen *screen, struct json_object *answer, size_t indent);
+char *path_rows(const struct screen *screen, struct json_object *reply, size_t indent);

@@ -16,17 +16,17 @@ static const struct table path_table = {
 	.failed = PATH_STATES_FAILED,
 	.degraded = PATH_STATES_DEGRADED,
 	.columns = {
-		{ "PATH", "name", NULL, COLUMN_KEPT },
-		{ "DEVICE", "device", NULL, COLUMN_KEPT },
-		{ "MAP", "map", NULL, COLUMN_KEPT },
-		{ "STATE", "state", cell_path_state, COLUMN_FOLDED },
-		{ "GROUP", "group", cell_path_group, COLUMN_SPARE },
-		{ "PORTAL", "portal", cell_portal, COLUMN_KEPT },
-		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_SPARE },
-		{ "ERRORS", "stats.errors", cell_number, COLUMN_SPARE },
-		{ "RETRIES", "stats.retries", cell_number, COLUMN_SPARE },
-		{ "INTERFACE", "interface", NULL, COLUMN_SPARE },
-		{ "LAST EVENT", "last_event", NULL, COLUMN_SPARE },
+		{ "PATH", "name", NULL, COLUMN_REQUIRED },
+		{ "DEVICE", "device", NULL, COLUMN_REQUIRED },
+		{ "MAP", "map", NULL, COLUMN_REQUIRED },
+		{ "STATE", "state", cell_path_state, COLUMN_WRAPPED },
+		{ "GROUP", "group", cell_path_group, COLUMN_OPTIONAL },
+		{ "PORTAL", "portal", cell_portal, COLUMN_REQUIRED },
+		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },
+		{ "ERRORS", "stats.errors", cell_number, COLUMN_OPTIONAL },
+		{ "RETRIES", "stats.retries", cell_number, COLUMN_OPTIONAL },
+		{ "INTERFACE", "interface", NULL, COLUMN_OPTIONAL },
+		{ "LAST EVENT", "last_event", NULL, COLUMN_OPTIONAL },
 	},
 };
 
@@ -34,13 +34,13 @@ static enum status run_list(struct context *context, const struct arguments *arg
 {
 	struct json_object *parameters = json_object_new_object();
 	const enum status status =
-		session_give(context, arguments_value(arguments, "session"), parameters);
+		session_selector_add_id(context, arguments_value(arguments, "session"), parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	return show_list(context, arguments, "ListPaths", parameters, &path_table);
 }
 
@@ -48,8 +48,8 @@ static enum status run_fail(struct context *context, const struct arguments *arg
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "path", arguments_word(arguments, 0));
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_text(parameters, "path", arguments_word(arguments, 0));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return show(context, "FailPath", parameters, NULL);
 }
 
@@ -57,7 +57,7 @@ static enum status run_reinstate(struct context *context, const struct arguments
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "path", arguments_word(arguments, 0));
+	json_add_text(parameters, "path", arguments_word(arguments, 0));
 	return show(context, "ReinstatePath", parameters, NULL);
 }
 

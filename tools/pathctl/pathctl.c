@@ -61,7 +61,7 @@ static enum status run_help(int argc, const char *const *argv, FILE *out, FILE *
 }
 
 /* Only a terminal gets colours and a width limit. Other output has complete, unwrapped lines. */
-static void look_at_terminal(struct screen *screen)
+static void detect_terminal(struct screen *screen)
 {
 	const char *no_color = getenv("NO_COLOR"); /* see no-color.org */
 	const char *terminal = getenv("TERM");
@@ -86,7 +86,7 @@ static enum status set_up(struct context *context, const struct arguments *argum
 	context->screen.now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 	context->screen.utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0 &&
 			       !arguments_flag(arguments, "ascii");
-	look_at_terminal(&context->screen);
+	detect_terminal(&context->screen);
 	context->json = arguments_flag(arguments, "json");
 	context->socket_path = socket ? socket : getenv("PATHD_SOCKET");
 	if (!context->socket_path)
@@ -98,7 +98,7 @@ static enum status set_up(struct context *context, const struct arguments *argum
 
 		if (*end || timeout[0] < '0' || timeout[0] > '9' || seconds < 1 ||
 		    seconds > TIMEOUT_MAX_S)
-			return misuse(context, "allowed: 1 to 86400", "--timeout %s: not accepted",
+			return usage_error(context, "allowed: 1 to 86400", "--timeout %s: not accepted",
 				      timeout);
 		context->timeout_s = (unsigned int)seconds;
 	}
@@ -212,9 +212,9 @@ static bool is_check(int argc, const char *const *argv)
 static int check(int argc, const char *const *argv, FILE *out)
 {
 	static const char prefix[] = "pathctl: ";
-	cleanup(freep) char *said = NULL;
+	cleanup(freep) char *error_text = NULL;
 	size_t size = 0;
-	FILE *errors = open_memstream(&said, &size);
+	FILE *errors = open_memstream(&error_text, &size);
 	enum status status = STATUS_FAILED;
 	const char *text;
 
@@ -226,7 +226,7 @@ static int check(int argc, const char *const *argv, FILE *out)
 		return 0; /* --help */
 	if (status >= STATUS_CHECK_OK)
 		return fflush(out) == 0 ? (int)status - STATUS_CHECK_OK : CHECK_UNKNOWN;
-	text = said ? said : "no memory";
+	text = error_text ? error_text : "no memory";
 	if (strncmp(text, prefix, strlen(prefix)) == 0)
 		text += strlen(prefix);
 	fprintf(out, "pathd unknown: %.*s\n", (int)strcspn(text, "\n"), text);

@@ -28,15 +28,15 @@ static const struct table persistent_table = {
 	.name = "target",
 	.empty = "no persistent logins; `pathctl login TARGET --persistent` adds some",
 	.columns = {
-		{ "TARGET", "target", NULL, COLUMN_FOLDED },
-		{ "PORTAL", "portal", NULL, COLUMN_KEPT },
-		{ "FROM", "from", NULL, COLUMN_SPARE },
-		{ "AUTH", "auth", format_word, COLUMN_KEPT },
-		{ "USER", "chap_user", NULL, COLUMN_SPARE },
-		{ "SESSIONS", "sessions", cell_number, COLUMN_KEPT },
-		{ "PATH TIMEOUT", "path_timeout_ms", format_ms, COLUMN_SPARE },
-		{ "SCAN", "scan", format_word, COLUMN_SPARE },
-		{ "QUEUE DEPTH", "queue_depth", cell_number, COLUMN_SPARE },
+		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
+		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
+		{ "FROM", "from", NULL, COLUMN_OPTIONAL },
+		{ "AUTH", "auth", format_word, COLUMN_REQUIRED },
+		{ "USER", "chap_user", NULL, COLUMN_OPTIONAL },
+		{ "SESSIONS", "sessions", cell_number, COLUMN_REQUIRED },
+		{ "PATH TIMEOUT", "path_timeout_ms", format_ms, COLUMN_OPTIONAL },
+		{ "SCAN", "scan", format_word, COLUMN_OPTIONAL },
+		{ "QUEUE DEPTH", "queue_depth", cell_number, COLUMN_OPTIONAL },
 	},
 };
 
@@ -49,8 +49,8 @@ static enum status run_remove(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "target", arguments_word(arguments, 0));
-	give_text(parameters, "portal", arguments_value(arguments, "portal"));
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
 	return show_results(context, "RemovePersistent", parameters, "results", "no such record");
 }
 

@@ -18,22 +18,22 @@ static void print_if(const struct screen *screen, const char *before, const char
 	print_safe(screen->out, text, screen->utf8);
 }
 
-static void print_answer(const struct screen *screen, struct json_object *answer)
+static void print_reply(const struct screen *screen, struct json_object *reply)
 {
-	const long long time_us = number_of(answer, "time_us");
+	const long long time_us = number_of(reply, "time_us");
 
-	print_safe(screen->out, text_of(answer, "portal"), screen->utf8);
+	print_safe(screen->out, text_of(reply, "portal"), screen->utf8);
 	fprintf(screen->out, " answers in %lld.%03lld ms", time_us / 1000, time_us % 1000);
-	print_if(screen, ", from ", text_of(answer, "local"));
-	print_if(screen, " by ", text_of(answer, "interface"));
-	print_if(screen, "; it refuses a discovery without a secret: ", text_of(answer, "refusal"));
+	print_if(screen, ", from ", text_of(reply, "local"));
+	print_if(screen, " by ", text_of(reply, "interface"));
+	print_if(screen, "; it refuses a discovery without a secret: ", text_of(reply, "refusal"));
 	fputc('\n', screen->out);
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
 {
 	const char *given = arguments_value(arguments, "count");
-	long long count = 1, answered = 0;
+	long long count = 1, responded = 0;
 
 	if (given && number_parse(context, "--count", given, 1, COUNT_MAX, &count) != STATUS_DONE)
 		return STATUS_USAGE;
@@ -43,12 +43,12 @@ static enum status run(struct context *context, const struct arguments *argument
 
 		if (i > 0)
 			sleep(1);
-		give_text(parameters, "portal", arguments_word(arguments, 0));
-		give_text(parameters, "from", arguments_value(arguments, "from"));
-		status = show(context, "PingPortal", parameters, print_answer);
+		json_add_text(parameters, "portal", arguments_word(arguments, 0));
+		json_add_text(parameters, "from", arguments_value(arguments, "from"));
+		status = show(context, "PingPortal", parameters, print_reply);
 		if (status == STATUS_NO_DAEMON)
 			return status;
-		answered += status == STATUS_DONE;
+		responded += status == STATUS_DONE;
 		fflush(context->screen.out);
 		/*
 		 * Reconnect, so that a late reply is not mistaken for the reply to the next ping.
@@ -57,8 +57,8 @@ static enum status run(struct context *context, const struct arguments *argument
 		context->client = NULL;
 	}
 	if (count > 1 && !context->json)
-		fprintf(context->screen.out, "%lld of %lld answered\n", answered, count);
-	return answered == count ? STATUS_DONE : STATUS_FAILED;
+		fprintf(context->screen.out, "%lld of %lld answered\n", responded, count);
+	return responded == count ? STATUS_DONE : STATUS_FAILED;
 }
 
 static const struct option_spec options[] = {

@@ -21,9 +21,9 @@ static const struct table policy_table = {
 	.name = "name",
 	.empty = "no policies",
 	.columns = {
-		{ "POLICY", "name", NULL, COLUMN_KEPT },
-		{ "ALIAS", "alias", NULL, COLUMN_KEPT },
-		{ "NUMBER", "number", cell_number, COLUMN_KEPT },
+		{ "POLICY", "name", NULL, COLUMN_REQUIRED },
+		{ "ALIAS", "alias", NULL, COLUMN_REQUIRED },
+		{ "NUMBER", "number", cell_number, COLUMN_REQUIRED },
 	},
 };
 
@@ -33,23 +33,23 @@ static const struct table choice_table = {
 	.failed = PATH_STATES_FAILED,
 	.degraded = PATH_STATES_DEGRADED,
 	.columns = {
-		{ "PATH", "name", NULL, COLUMN_KEPT },
-		{ "GROUP", "group", cell_path_group, COLUMN_KEPT },
-		{ "ROLE", "role", NULL, COLUMN_KEPT },
-		{ "PREFERRED", "preferred", cell_yes, COLUMN_KEPT },
-		{ "WEIGHT", "weight", cell_number, COLUMN_KEPT },
-		{ "ACCESS", "access_name", NULL, COLUMN_KEPT },
+		{ "PATH", "name", NULL, COLUMN_REQUIRED },
+		{ "GROUP", "group", cell_path_group, COLUMN_REQUIRED },
+		{ "ROLE", "role", NULL, COLUMN_REQUIRED },
+		{ "PREFERRED", "preferred", cell_yes, COLUMN_REQUIRED },
+		{ "WEIGHT", "weight", cell_number, COLUMN_REQUIRED },
+		{ "ACCESS", "access_name", NULL, COLUMN_REQUIRED },
 	},
 };
 
-static void print_one(const struct screen *screen, struct json_object *answer)
+static void print_one(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *map = member_of(answer, "map");
+	struct json_object *map = member_of(reply, "map");
 
 	fprintf(screen->out, "%s  %s (%s), failback %s\n", text_of(map, "name"),
 		text_of(map, "policy"), map_policy_source(text_of(map, "policy_source")),
 		text_of(map, "failback"));
-	table_print(&choice_table, screen, answer);
+	table_print(&choice_table, screen, reply);
 }
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
@@ -61,7 +61,7 @@ static enum status run_show(struct context *context, const struct arguments *arg
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	return show(context, "GetMap", parameters, print_one);
 }
 
@@ -81,12 +81,12 @@ static struct json_object *setting_of(struct json_object *settings, const char *
 			return setting;
 	}
 	setting = json_object_new_object();
-	give_text(setting, "path", path);
+	json_add_text(setting, "path", path);
 	json_object_array_add(settings, setting);
 	return setting;
 }
 
-static enum status give_weight(struct context *context, const char *text,
+static enum status add_weight(struct context *context, const char *text,
 			       struct json_object *settings)
 {
 	const char *equals = strchr(text, '=');
@@ -94,16 +94,16 @@ static enum status give_weight(struct context *context, const char *text,
 	long long weight;
 
 	if (!path || !*path)
-		return misuse(context, "write it as PATH=N, like 0:1=10",
+		return usage_error(context, "write it as PATH=N, like 0:1=10",
 			      "--weight %s: not accepted", text);
 	if (number_parse(context, text, equals + 1, 0, WEIGHT_MAX, &weight) != STATUS_DONE)
 		return STATUS_USAGE;
-	give_number(setting_of(settings, path, "weight"), "weight", weight);
+	json_add_number(setting_of(settings, path, "weight"), "weight", weight);
 	return STATUS_DONE;
 }
 
 /* Handles one option whose value is a comma-separated list of paths. */
-static enum status give_option(struct context *context, const char *name, const char *value,
+static enum status add_option(struct context *context, const char *name, const char *value,
 			       struct json_object *settings)
 {
 	cleanup(freep) char *copy = strdup(value);
@@ -113,11 +113,11 @@ static enum status give_option(struct context *context, const char *name, const 
 	for (char *item = copy ? strtok_r(copy, ",", &rest) : NULL; item && status == STATUS_DONE;
 	     item = strtok_r(NULL, ",", &rest)) {
 		if (strcmp(name, "weight") == 0)
-			status = give_weight(context, item, settings);
+			status = add_weight(context, item, settings);
 		else if (strcmp(name, "preferred") == 0)
-			give_flag(setting_of(settings, item, name), name, true);
+			json_add_flag(setting_of(settings, item, name), name, true);
 		else if (strcmp(name, "primary") == 0 || strcmp(name, "standby") == 0)
-			give_text(setting_of(settings, item, "role"), "role", name);
+			json_add_text(setting_of(settings, item, "role"), "role", name);
 	}
 	return status;
 }
@@ -129,7 +129,7 @@ static enum status run_set(struct context *context, const struct arguments *argu
 	enum status status = STATUS_DONE;
 
 	for (size_t i = 0; i < arguments->option_count && status == STATUS_DONE; i++)
-		status = give_option(context, arguments->options[i].spec->name,
+		status = add_option(context, arguments->options[i].spec->name,
 				     arguments->options[i].value, settings);
 	if (json_object_array_length(settings) > 0)
 		json_object_object_add(parameters, "paths", json_object_get(settings));
@@ -138,9 +138,9 @@ static enum status run_set(struct context *context, const struct arguments *argu
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "map", arguments_word(arguments, 0));
-	give_text(parameters, "policy", arguments_word(arguments, 1));
-	give_text(parameters, "failback", arguments_value(arguments, "failback"));
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_text(parameters, "policy", arguments_word(arguments, 1));
+	json_add_text(parameters, "failback", arguments_value(arguments, "failback"));
 	return show(context, "SetPolicy", parameters, NULL);
 }
 
@@ -148,7 +148,7 @@ static enum status run_reset(struct context *context, const struct arguments *ar
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "map", arguments_word(arguments, 0));
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	return show(context, "ResetPolicy", parameters, NULL);
 }
 

@@ -24,11 +24,11 @@ static const struct table portal_table = {
 	.empty = "no portals; `pathctl portal add ADDRESS` adds one",
 	.failed = "failed",
 	.columns = {
-		{ "PORTAL", "name", NULL, COLUMN_KEPT },
-		{ "STATE", "state", NULL, COLUMN_KEPT },
-		{ "TARGETS", "targets", cell_number, COLUMN_KEPT },
-		{ "ASKED", "last_discovery_us", cell_ago, COLUMN_SPARE },
-		{ "NOTE", "last_error", format_note, COLUMN_FOLDED },
+		{ "PORTAL", "name", NULL, COLUMN_REQUIRED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
+		{ "ASKED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
+		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
 	},
 };
 
@@ -40,15 +40,15 @@ static enum status run_list(struct context *context, const struct arguments *arg
 static enum status run_add(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	enum status status = login_options_give(context, arguments, parameters);
+	enum status status = add_login_options(context, arguments, parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "portal", arguments_word(arguments, 0));
-	give_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
-	give_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
+	json_add_text(parameters, "portal", arguments_word(arguments, 0));
+	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
+	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
 	return show_results(context, "AddPortal", parameters, "targets",
 			    "added; it reports no targets");
 }
@@ -57,7 +57,7 @@ static enum status run_remove(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "portal", arguments_word(arguments, 0));
+	json_add_text(parameters, "portal", arguments_word(arguments, 0));
 	return show(context, "RemovePortal", parameters, NULL);
 }
 
@@ -65,7 +65,7 @@ static enum status run_refresh(struct context *context, const struct arguments *
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "portal", arguments_word(arguments, 0));
+	json_add_text(parameters, "portal", arguments_word(arguments, 0));
 	return show_results(context, "RefreshPortals", parameters, "targets", "no targets");
 }
 

@@ -12,23 +12,23 @@
 #include "pr.h"
 
 /* Ordered from best to worst. With several maps, the worst status applies. */
-static const enum status by_weight[] = {
+static const enum status by_severity[] = {
 	STATUS_DONE,   STATUS_UNSUPPORTED, STATUS_CONFLICT, STATUS_UNKNOWN,
 	STATUS_FAILED, STATUS_FOREIGN,     STATUS_LOST,     STATUS_FENCED,
 };
 
-static size_t weight_of(enum status status)
+static size_t severity_of(enum status status)
 {
-	size_t weight = 0;
+	size_t severity = 0;
 
-	while (by_weight[weight] != status)
-		weight++;
-	return weight;
+	while (by_severity[severity] != status)
+		severity++;
+	return severity;
 }
 
 static enum status worse(enum status a, enum status b)
 {
-	return weight_of(a) > weight_of(b) ? a : b;
+	return severity_of(a) > severity_of(b) ? a : b;
 }
 
 enum status pr_status_of_error(int64_t error)
@@ -62,30 +62,30 @@ enum status pr_status_of_state(const char *state, bool named)
 	return STATUS_UNKNOWN; /* includes "joining" and "leaving" */
 }
 
-enum status pr_status_of_states(struct json_object *answer, bool named)
+enum status pr_status_of_states(struct json_object *reply, bool named)
 {
-	const size_t count = length_of(answer, "reservations");
+	const size_t count = length_of(reply, "reservations");
 	enum status status = named && count == 0 ? STATUS_UNKNOWN : STATUS_DONE;
 
 	for (size_t i = 0; i < count; i++) {
-		struct json_object *reservation = element_of(answer, "reservations", i);
+		struct json_object *reservation = element_of(reply, "reservations", i);
 
 		status = worse(status, pr_status_of_state(text_of(reservation, "state"), named));
 	}
 	return status;
 }
 
-enum status pr_status_of_results(struct json_object *answer)
+enum status pr_status_of_results(struct json_object *reply)
 {
-	struct json_object *whole = member_of(answer, "fault");
+	struct json_object *overall = member_of(reply, "fault");
 	enum status status = STATUS_DONE;
 
-	for (size_t i = 0; i < length_of(answer, "results"); i++) {
-		struct json_object *result = element_of(answer, "results", i);
+	for (size_t i = 0; i < length_of(reply, "results"); i++) {
+		struct json_object *result = element_of(reply, "results", i);
 		struct json_object *fault = member_of(result, "fault");
 
 		if (!flag_of(result, "ok"))
 			status = worse(status, pr_status_of_error(number_of(fault, "code")));
 	}
-	return whole ? worse(status, pr_status_of_error(number_of(whole, "code"))) : status;
+	return overall ? worse(status, pr_status_of_error(number_of(overall, "code"))) : status;
 }

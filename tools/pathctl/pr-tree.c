@@ -12,7 +12,7 @@
 #include "text.h"
 #include "tree.h"
 
-static const char *whose(struct json_object *reservation, const char *key)
+static const char *key_owner(struct json_object *reservation, const char *key)
 {
 	for (size_t i = 0; i < length_of(reservation, "keys"); i++) {
 		struct json_object *entry = element_of(reservation, "keys", i);
@@ -35,7 +35,7 @@ static void print_reserved(const struct screen *screen, struct json_object *rese
 		snprintf(text, sizeof(text), "no");
 	else if (*holder)
 		snprintf(text, sizeof(text), "%s, held by %s (%s)", type, holder,
-			 whose(reservation, holder));
+			 key_owner(reservation, holder));
 	else
 		snprintf(text, sizeof(text), "%s, held by all registered paths", type);
 	tree_note(screen, "", "reserved", text);
@@ -50,7 +50,7 @@ static void print_branch(const struct screen *screen, const char *title, const s
 
 	tree_branch(screen, "", last);
 	fprintf(screen->out, "%s\n", title);
-	tree_deeper(screen, "", last, prefix);
+	tree_child_prefix(screen, "", last, prefix);
 	tree_rows(screen, prefix, rows, length_of(reservation, table->list));
 }
 
@@ -65,9 +65,9 @@ static void format_registrations(struct cell *cell)
 static const struct table key_rows = {
 	.list = "keys",
 	.columns = {
-		{ "KEY", "key", NULL, COLUMN_KEPT },
-		{ "WHOSE", "whose", NULL, COLUMN_KEPT },
-		{ "REGISTRATIONS", "registrations", format_registrations, COLUMN_KEPT },
+		{ "KEY", "key", NULL, COLUMN_REQUIRED },
+		{ "WHOSE", "whose", NULL, COLUMN_REQUIRED },
+		{ "REGISTRATIONS", "registrations", format_registrations, COLUMN_REQUIRED },
 	},
 };
 
@@ -106,13 +106,13 @@ static void format_admitted(struct cell *cell)
 		 flag_of(cell->row, "admitted") ? "I/O" : "no I/O");
 }
 
-static const struct table path_rows_of_keys = {
+static const struct table registration_rows = {
 	.list = "paths",
 	.columns = {
-		{ "PATH", "path", NULL, COLUMN_KEPT },
-		{ "PORTAL", "portal", NULL, COLUMN_KEPT },
-		{ "REGISTRATION", "registration", format_registration, COLUMN_KEPT },
-		{ "ADMITTED", "admitted", format_admitted, COLUMN_KEPT },
+		{ "PATH", "path", NULL, COLUMN_REQUIRED },
+		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
+		{ "REGISTRATION", "registration", format_registration, COLUMN_REQUIRED },
+		{ "ADMITTED", "admitted", format_admitted, COLUMN_REQUIRED },
 	},
 };
 
@@ -121,7 +121,7 @@ static void print_paths(const struct screen *screen, struct json_object *reserva
 	char title[32];
 
 	snprintf(title, sizeof(title), "paths: %zu", length_of(reservation, "paths"));
-	print_branch(screen, title, &path_rows_of_keys, reservation, true);
+	print_branch(screen, title, &registration_rows, reservation, true);
 }
 
 static void print_state(const struct screen *screen, struct json_object *reservation)
@@ -151,17 +151,17 @@ static void print_tree(const struct screen *screen, struct json_object *reservat
 	print_paths(screen, reservation);
 }
 
-void pr_print_trees(const struct screen *screen, struct json_object *answer)
+void pr_print_trees(const struct screen *screen, struct json_object *reply)
 {
-	const size_t count = length_of(answer, "reservations");
+	const size_t count = length_of(reply, "reservations");
 
 	if (count == 0)
 		fputs("no maps\n", screen->out);
 	for (size_t i = 0; i < count; i++)
-		print_tree(screen, element_of(answer, "reservations", i));
+		print_tree(screen, element_of(reply, "reservations", i));
 }
 
-static bool holds(struct json_object *reservation, const char *key)
+static bool holds_reservation(struct json_object *reservation, const char *key)
 {
 	const char *type = text_of(reservation, "type");
 	const char *holder = text_of(reservation, "holder");
@@ -174,13 +174,13 @@ static struct json_object *key_row(struct json_object *reservation, struct json_
 	struct json_object *row = json_object_new_object();
 	const char *text = text_of(key, "key");
 
-	give_text(row, "map", text_of(reservation, "map"));
-	give_text(row, "key", key ? text : "not known");
+	json_add_text(row, "map", text_of(reservation, "map"));
+	json_add_text(row, "key", key ? text : "not known");
 	if (!key)
 		return row;
-	give_text(row, "whose", text_of(key, "whose"));
-	give_number(row, "registrations", number_of(key, "registrations"));
-	give_text(row, "holds", holds(reservation, text) ? text_of(reservation, "type") : "");
+	json_add_text(row, "whose", text_of(key, "whose"));
+	json_add_number(row, "registrations", number_of(key, "registrations"));
+	json_add_text(row, "holds", holds_reservation(reservation, text) ? text_of(reservation, "type") : "");
 	return row;
 }
 
@@ -197,30 +197,30 @@ const struct table pr_key_table = {
 	.list = "keys",
 	.empty = "no keys",
 	.columns = {
-		{ "MAP", "map", NULL, COLUMN_FOLDED },
-		{ "KEY", "key", NULL, COLUMN_KEPT },
-		{ "WHOSE", "whose", NULL, COLUMN_KEPT },
-		{ "REGISTRATIONS", "registrations", cell_number, COLUMN_SPARE },
-		{ "HOLDS", "holds", NULL, COLUMN_KEPT },
+		{ "MAP", "map", NULL, COLUMN_WRAPPED },
+		{ "KEY", "key", NULL, COLUMN_REQUIRED },
+		{ "WHOSE", "whose", NULL, COLUMN_REQUIRED },
+		{ "REGISTRATIONS", "registrations", cell_number, COLUMN_OPTIONAL },
+		{ "HOLDS", "holds", NULL, COLUMN_REQUIRED },
 	},
 };
 
-void pr_print_keys(const struct screen *screen, struct json_object *answer)
+void pr_print_keys(const struct screen *screen, struct json_object *reply)
 {
 	struct json_object *keys = json_object_new_object();
 	struct json_object *rows = json_object_new_array();
 
-	for (size_t i = 0; i < length_of(answer, "reservations"); i++)
-		add_keys(rows, element_of(answer, "reservations", i));
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++)
+		add_keys(rows, element_of(reply, "reservations", i));
 	json_object_object_add(keys, "keys", rows);
 	table_print(&pr_key_table, screen, keys);
 	json_object_put(keys);
 }
 
-void pr_print_problems(const struct screen *screen, struct json_object *answer)
+void pr_print_problems(const struct screen *screen, struct json_object *reply)
 {
-	for (size_t i = 0; i < length_of(answer, "reservations"); i++) {
-		struct json_object *reservation = element_of(answer, "reservations", i);
+	for (size_t i = 0; i < length_of(reply, "reservations"); i++) {
+		struct json_object *reservation = element_of(reply, "reservations", i);
 
 		if (pr_status_of_state(text_of(reservation, "state"), false) != STATUS_DONE)
 			print_state(screen, reservation);

@@ -14,10 +14,10 @@
 #include "table.h"
 
 /* Like ask(), but maps a failure to the exit statuses of `pathctl pr`. */
-static enum status ask_daemon(struct context *context, const char *method,
-			      struct json_object *parameters, struct json_object **answer)
+static enum status call_daemon(struct context *context, const char *method,
+			      struct json_object *parameters, struct json_object **reply)
 {
-	const enum status status = ask(context, method, parameters, answer);
+	const enum status status = ask(context, method, parameters, reply);
 
 	if (status == STATUS_NO_DAEMON)
 		return STATUS_UNKNOWN;
@@ -28,22 +28,22 @@ static enum status ask_daemon(struct context *context, const char *method,
 
 static enum status show_reservations(struct context *context, const char *map, bool named,
 				     void (*print)(const struct screen *screen,
-						   struct json_object *answer))
+						   struct json_object *reply))
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	enum status status;
 
-	give_text(parameters, "map", map);
-	status = ask_daemon(context, "ListReservations", parameters, &answer);
+	json_add_text(parameters, "map", map);
+	status = call_daemon(context, "ListReservations", parameters, &reply);
 	if (status == STATUS_DONE) {
 		if (context->json)
-			print_json(context->screen.out, answer);
+			print_json(context->screen.out, reply);
 		else
-			print(&context->screen, answer);
-		status = pr_status_of_states(answer, named);
+			print(&context->screen, reply);
+		status = pr_status_of_states(reply, named);
 	}
-	json_object_put(answer);
+	json_object_put(reply);
 	return status;
 }
 
@@ -68,14 +68,14 @@ static enum status run_keys(struct context *context, const struct arguments *arg
 static enum status run_certificate(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	enum status status;
 
-	give_text(parameters, "map", arguments_word(arguments, 0));
-	status = ask_daemon(context, "ListFences", parameters, &answer);
+	json_add_text(parameters, "map", arguments_word(arguments, 0));
+	status = call_daemon(context, "ListFences", parameters, &reply);
 	if (status == STATUS_DONE)
-		print_json(context->screen.out, answer);
-	json_object_put(answer);
+		print_json(context->screen.out, reply);
+	json_object_put(reply);
 	return status;
 }
 
@@ -105,9 +105,9 @@ static enum status print_node_key(struct context *context, struct json_object *i
 	if (context->json) {
 		struct json_object *object = json_object_new_object();
 
-		give_text(object, "key", key);
-		give_number(object, "node_id", node);
-		give_text(object, "ids_source", source);
+		json_add_text(object, "key", key);
+		json_add_number(object, "node_id", node);
+		json_add_text(object, "ids_source", source);
 		print_json(context->screen.out, object);
 		json_object_put(object);
 	} else {
@@ -125,8 +125,8 @@ static enum status run_key(struct context *context, const struct arguments *argu
 	enum status status;
 
 	if (of && reservation_node_parse(of, &node, &fault) < 0)
-		return misuse(context, NULL, "--of: %s", fault.text);
-	status = ask_daemon(context, "GetNode", NULL, &ids);
+		return usage_error(context, NULL, "--of: %s", fault.text);
+	status = call_daemon(context, "GetNode", NULL, &ids);
 	if (status == STATUS_DONE)
 		status = print_node_key(context, ids, node);
 	json_object_put(ids);
@@ -136,17 +136,17 @@ static enum status run_key(struct context *context, const struct arguments *argu
 /* ---- changing the state ---- */
 
 /* The user must either name a map or give --all; there is no default. */
-static enum status give_map(struct context *context, const struct arguments *arguments,
+static enum status add_map_argument(struct context *context, const struct arguments *arguments,
 			    size_t word, struct json_object *parameters)
 {
 	const char *map = arguments_word(arguments, word);
 	const bool all = arguments_flag(arguments, "all");
 
-	give_text(parameters, "map", map);
+	json_add_text(parameters, "map", map);
 	if (map && all)
-		return misuse(context, NULL, "%s and --all exclude each other", map);
+		return usage_error(context, NULL, "%s and --all exclude each other", map);
 	if (!map && !all)
-		return misuse(context, "name a map, or give --all for all that are protected",
+		return usage_error(context, "name a map, or give --all for all that are protected",
 			      "which map?");
 	return STATUS_DONE;
 }
@@ -159,24 +159,24 @@ static enum status give_map(struct context *context, const struct arguments *arg
 static enum status change(struct context *context, const struct arguments *arguments, size_t word,
 			  struct json_object *parameters)
 {
-	struct json_object *answer = NULL;
-	enum status status = give_map(context, arguments, word, parameters);
+	struct json_object *reply = NULL;
+	enum status status = add_map_argument(context, arguments, word, parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "action", arguments->verb->name);
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
-	status = ask_daemon(context, "ChangeReservation", parameters, &answer);
+	json_add_text(parameters, "action", arguments->verb->name);
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
+	status = call_daemon(context, "ChangeReservation", parameters, &reply);
 	if (status == STATUS_DONE) {
-		report_results(context, answer, "results", NULL);
-		status = pr_status_of_results(answer);
-		if (status == STATUS_DONE && length_of(answer, "results") == 0)
+		report_results(context, reply, "results", NULL);
+		status = pr_status_of_results(reply);
+		if (status == STATUS_DONE && length_of(reply, "results") == 0)
 			status = complain(context, "`pathctl pr status` shows them",
 					  "no map is protected: nothing was done");
 	}
-	json_object_put(answer);
+	json_object_put(reply);
 	return status;
 }
 
@@ -185,11 +185,11 @@ static enum status run_change(struct context *context, const struct arguments *a
 	return change(context, arguments, 0, json_object_new_object());
 }
 
-static enum status run_of_type(struct context *context, const struct arguments *arguments)
+static enum status run_with_type(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "type", arguments_value(arguments, "type"));
+	json_add_text(parameters, "type", arguments_value(arguments, "type"));
 	return change(context, arguments, 0, parameters);
 }
 
@@ -200,9 +200,9 @@ static enum status run_preempt(struct context *context, const struct arguments *
 	uint64_t key;
 
 	if (reservation_key_parse(arguments_word(arguments, 0), &key, &fault) < 0)
-		return misuse(context, "`pathctl pr keys` shows the keys", "%s", fault.text);
+		return usage_error(context, "`pathctl pr keys` shows the keys", "%s", fault.text);
 	parameters = json_object_new_object();
-	give_text(parameters, "key", arguments_word(arguments, 0));
+	json_add_text(parameters, "key", arguments_word(arguments, 0));
 	return change(context, arguments, 1, parameters);
 }
 
@@ -213,9 +213,9 @@ static enum status run_fence(struct context *context, const struct arguments *ar
 	uint16_t node;
 
 	if (reservation_node_parse(arguments_word(arguments, 0), &node, &fault) < 0)
-		return misuse(context, "`pathctl pr keys` shows the nodes", "%s", fault.text);
+		return usage_error(context, "`pathctl pr keys` shows the nodes", "%s", fault.text);
 	parameters = json_object_new_object();
-	give_number(parameters, "node", node);
+	json_add_number(parameters, "node", node);
 	return change(context, arguments, 1, parameters);
 }
 
@@ -280,9 +280,9 @@ static const struct verb verbs[] = {
 	{ "leave", "MAP|--all", 0, 1, "Take this node's keys away: it cannot write any more", NULL,
 	  change_options, run_change },
 	{ "reserve", "MAP|--all", 0, 1, "Reserve the unit for all registered nodes", NULL,
-	  reserve_options, run_of_type },
+	  reserve_options, run_with_type },
 	{ "release", "MAP|--all", 0, 1, "Give the reservation up; keys stay", NULL,
-	  release_options, run_of_type },
+	  release_options, run_with_type },
 	{ "preempt", "KEY MAP|--all", 1, 2, "Take a key away",
 	  "Its commands in the unit are not ended: use fence for a node that may still be writing. A\n"
 	  "key of another cluster or of other software needs --force.",

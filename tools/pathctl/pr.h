@@ -24,19 +24,19 @@ enum status pr_status_of_error(int64_t error);
 enum status pr_status_of_state(const char *state, bool named);
 
 /** Exit status for a ListReservations reply. */
-enum status pr_status_of_states(struct json_object *answer, bool named);
+enum status pr_status_of_states(struct json_object *reply, bool named);
 
 /** Exit status for a ChangeReservation reply. */
-enum status pr_status_of_results(struct json_object *answer);
+enum status pr_status_of_results(struct json_object *reply);
 
 /* ---- human-readable output of a ListReservations reply ---- */
 
 /** Print a tree of keys and paths for each map. */
-void pr_print_trees(const struct screen *screen, struct json_object *answer);
+void pr_print_trees(const struct screen *screen, struct json_object *reply);
 
 /** The table of all keys, and the function that prints it. */
 extern const struct table pr_key_table;
-void pr_print_keys(const struct screen *screen, struct json_object *answer);
+void pr_print_keys(const struct screen *screen, struct json_object *reply);
 
 /** Print one line for each map whose reservation state indicates a problem. */
-void pr_print_problems(const struct screen *screen, struct json_object *answer);
+void pr_print_problems(const struct screen *screen, struct json_object *reply);

@@ -95,21 +95,21 @@ static const struct request *find_request(const char *name)
 	return NULL;
 }
 
-static struct scsi_sense sense_of(struct json_object *answer)
+static struct scsi_sense sense_of(struct json_object *reply)
 {
 	struct scsi_sense sense;
 	uint8_t bytes[256];
-	const ssize_t length = hex_parse(text_of(answer, "sense"), bytes, sizeof(bytes));
+	const ssize_t length = hex_parse(text_of(reply, "sense"), bytes, sizeof(bytes));
 
 	scsi_sense_decode(bytes, length < 0 ? 0 : (size_t)length, &sense);
 	return sense;
 }
 
 /* Converts the SCSI status to an exit status, and prints it unless it is GOOD. */
-static enum status judge(struct context *context, struct json_object *answer)
+static enum status check_scsi_status(struct context *context, struct json_object *reply)
 {
-	const int64_t status = number_of(answer, "status");
-	const struct scsi_sense sense = sense_of(answer);
+	const int64_t status = number_of(reply, "status");
+	const struct scsi_sense sense = sense_of(reply);
 	char text[128];
 
 	switch (status) {
@@ -128,35 +128,35 @@ static enum status judge(struct context *context, struct json_object *answer)
 	}
 }
 
-static enum status print_answer(struct context *context, const struct request *request,
-				struct json_object *answer)
+static enum status print_response(struct context *context, const struct request *request,
+				struct json_object *reply)
 {
 	uint8_t data[DATA_MAX];
-	const ssize_t length = hex_parse(text_of(answer, "data"), data, sizeof(data));
+	const ssize_t length = hex_parse(text_of(reply, "data"), data, sizeof(data));
 
 	if (context->json)
-		print_json(context->screen.out, answer);
+		print_json(context->screen.out, reply);
 	else if (length > 0)
 		request->print(context->screen.out, data, (size_t)length);
-	return judge(context, answer);
+	return check_scsi_status(context, reply);
 }
 
 /* Parses MAP or SESSION:LUN. No map name or WWID has the form SESSION:LUN. */
-static enum status give_unit(struct context *context, const char *text, struct json_object *parameters)
+static enum status add_lun_argument(struct context *context, const char *text, struct json_object *parameters)
 {
 	const size_t digits = strspn(text, "0123456789");
 	char session[16];
 	long long lun;
 
 	if (digits == 0 || digits >= sizeof(session) || text[digits] != ':') {
-		give_text(parameters, "map", text);
+		json_add_text(parameters, "map", text);
 		return STATUS_DONE;
 	}
 	snprintf(session, sizeof(session), "%.*s", (int)digits, text);
 	if (number_parse(context, "LUN", text + digits + 1, 0, SCSI_LUN_NUMBER_MAX, &lun) != STATUS_DONE)
 		return STATUS_USAGE;
-	give_number(parameters, "lun", lun);
-	return session_give(context, session, parameters);
+	json_add_number(parameters, "lun", lun);
+	return session_selector_add_id(context, session, parameters);
 }
 
 /*
@@ -164,16 +164,16 @@ static enum status give_unit(struct context *context, const char *text, struct j
  * have some pending, so retry the command.
  */
 static enum status send_command(struct context *context, struct json_object *parameters,
-				struct json_object **answer)
+				struct json_object **reply)
 {
 	for (int i = 0;; i++) {
-		const enum status status = ask(context, "ScsiCommand", json_object_get(parameters), answer);
+		const enum status status = ask(context, "ScsiCommand", json_object_get(parameters), reply);
 
 		if (status != STATUS_DONE || has(parameters, "map") || i == ATTENTIONS_MAX ||
-		    sense_of(*answer).key != SCSI_KEY_UNIT_ATTENTION)
+		    sense_of(*reply).key != SCSI_KEY_UNIT_ATTENTION)
 			return status;
-		json_object_put(*answer);
-		*answer = NULL;
+		json_object_put(*reply);
+		*reply = NULL;
 	}
 }
 
@@ -182,25 +182,25 @@ static enum status run(struct context *context, const struct arguments *argument
 	const struct request *request = find_request(arguments_word(arguments, 1));
 	const char *block = arguments_word(arguments, 2);
 	struct json_object *parameters;
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	enum status status;
 
 	if (!request)
-		return misuse(context, "ready, inquiry, capacity, luns, reserve, release, reset or cdb HEX",
+		return usage_error(context, "ready, inquiry, capacity, luns, reserve, release, reset or cdb HEX",
 			      "'%s' is no command", arguments_word(arguments, 1));
 	if ((block != NULL) != (strcmp(request->name, "cdb") == 0))
-		return misuse(context, NULL, "a command block goes with cdb, and only with it");
+		return usage_error(context, NULL, "a command block goes with cdb, and only with it");
 	parameters = json_object_new_object();
-	status = give_unit(context, arguments_word(arguments, 0), parameters);
-	give_text(parameters, "cdb", block ? block : request->cdb);
-	give_number(parameters, "data_in_length", block ? DATA_MAX : request->data_in_length);
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	status = add_lun_argument(context, arguments_word(arguments, 0), parameters);
+	json_add_text(parameters, "cdb", block ? block : request->cdb);
+	json_add_number(parameters, "data_in_length", block ? DATA_MAX : request->data_in_length);
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	if (status == STATUS_DONE)
-		status = send_command(context, parameters, &answer);
+		status = send_command(context, parameters, &reply);
 	json_object_put(parameters);
 	if (status == STATUS_DONE)
-		status = print_answer(context, request, answer);
-	json_object_put(answer);
+		status = print_response(context, request, reply);
+	json_object_put(reply);
 	return status;
 }
 

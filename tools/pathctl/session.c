@@ -44,14 +44,14 @@ static void format_note(struct cell *cell)
 {
 	const int64_t retry_ms = number_of(cell->row, "retry_in_ms");
 	const char *error = text_of(cell->row, "last_error");
-	char pause[40];
+	char delay[40];
 
-	format_duration(retry_ms * 1000, pause, sizeof(pause));
+	format_duration(retry_ms * 1000, delay, sizeof(delay));
 	if (strcmp(text_of(cell->row, "state"), "up") == 0)
 		snprintf(cell->text, sizeof(cell->text), "%s",
 			 flag_of(cell->row, "persistent") ? "persistent" : "");
 	else if (retry_ms > 0)
-		snprintf(cell->text, sizeof(cell->text), "next login in %s%s%s", pause,
+		snprintf(cell->text, sizeof(cell->text), "next login in %s%s%s", delay,
 			 *error ? ": " : "", error);
 	else
 		snprintf(cell->text, sizeof(cell->text), "%s", error);
@@ -65,17 +65,17 @@ static const struct table session_table = {
 	.failed = "waiting failed",
 	.degraded = "connecting probing",
 	.columns = {
-		{ "SESSION", "id", cell_number, COLUMN_KEPT },
-		{ "TARGET", "target", NULL, COLUMN_FOLDED },
-		{ "PORTAL", "portal", format_portal, COLUMN_KEPT },
-		{ "STATE", "state", format_state, COLUMN_KEPT },
-		{ "SINCE", "since_us", cell_ago, COLUMN_SPARE },
-		{ "PATHS", "paths", cell_number, COLUMN_SPARE },
-		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_SPARE },
-		{ "LOGINS", "logins", cell_number, COLUMN_SPARE },
-		{ "DEVICE", "device", NULL, COLUMN_SPARE },
-		{ "INTERFACE", "interface", format_interface, COLUMN_SPARE },
-		{ "NOTE", "last_error", format_note, COLUMN_FOLDED },
+		{ "SESSION", "id", cell_number, COLUMN_REQUIRED },
+		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
+		{ "PORTAL", "portal", format_portal, COLUMN_REQUIRED },
+		{ "STATE", "state", format_state, COLUMN_REQUIRED },
+		{ "SINCE", "since_us", cell_ago, COLUMN_OPTIONAL },
+		{ "PATHS", "paths", cell_number, COLUMN_OPTIONAL },
+		{ "IN FLIGHT", "stats.inflight", cell_number, COLUMN_OPTIONAL },
+		{ "LOGINS", "logins", cell_number, COLUMN_OPTIONAL },
+		{ "DEVICE", "device", NULL, COLUMN_OPTIONAL },
+		{ "INTERFACE", "interface", format_interface, COLUMN_OPTIONAL },
+		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
 	},
 };
 
@@ -84,7 +84,7 @@ static const char *yes(bool flag)
 	return flag ? "yes" : "no";
 }
 
-static void print_agreed(const struct screen *screen, struct json_object *agreed)
+static void print_negotiated(const struct screen *screen, struct json_object *agreed)
 {
 	char text[400];
 
@@ -198,10 +198,10 @@ static void print_login(const struct screen *screen, struct json_object *session
 	print_options(screen, session);
 }
 
-static void print_one(const struct screen *screen, struct json_object *answer)
+static void print_one(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *session = member_of(answer, "session");
-	cleanup(freep) char *rows = path_rows(screen, answer, TREE_INDENT);
+	struct json_object *session = member_of(reply, "session");
+	cleanup(freep) char *rows = path_rows(screen, reply, TREE_INDENT);
 	char ago[40];
 	char text[400];
 
@@ -219,7 +219,7 @@ static void print_one(const struct screen *screen, struct json_object *answer)
 	if (*text_of(session, "left_out"))
 		tree_note(screen, "", "left out", text_of(session, "left_out"));
 	if (has(session, "agreed"))
-		print_agreed(screen, member_of(session, "agreed"));
+		print_negotiated(screen, member_of(session, "agreed"));
 	print_traffic(screen, member_of(session, "stats"));
 	if (has(session, "retry_in_ms")) {
 		snprintf(text, sizeof(text), "in %lld ms",
@@ -228,23 +228,23 @@ static void print_one(const struct screen *screen, struct json_object *answer)
 	}
 	if (*text_of(session, "last_error"))
 		tree_note(screen, "", "error", text_of(session, "last_error"));
-	tree_rows(screen, "", rows, length_of(answer, "paths"));
+	tree_rows(screen, "", rows, length_of(reply, "paths"));
 }
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	return show_list(context, arguments, "ListSessions", parameters, &session_table);
 }
 
 static enum status
 with_session(struct context *context, const struct arguments *arguments, const char *method,
-	     void (*print)(const struct screen *screen, struct json_object *answer))
+	     void (*print)(const struct screen *screen, struct json_object *reply))
 {
 	struct json_object *parameters = json_object_new_object();
-	const enum status status = session_give(context, arguments_word(arguments, 0), parameters);
+	const enum status status = session_selector_add_id(context, arguments_word(arguments, 0), parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
@@ -291,20 +291,20 @@ static const struct table connection_table = {
 	.type = "Connection",
 	.empty = "no connections",
 	.columns = {
-		{ "SESSION", "session", cell_number, COLUMN_KEPT },
-		{ "CID", "cid", cell_number, COLUMN_SPARE },
-		{ "PORTAL", "portal", NULL, COLUMN_KEPT },
-		{ "CONNECTED TO", "address", NULL, COLUMN_KEPT },
-		{ "FROM", "local", NULL, COLUMN_KEPT },
-		{ "INTERFACE", "interface", NULL, COLUMN_SPARE },
-		{ "DIGESTS", "header_digest", format_digests, COLUMN_SPARE },
+		{ "SESSION", "session", cell_number, COLUMN_REQUIRED },
+		{ "CID", "cid", cell_number, COLUMN_OPTIONAL },
+		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
+		{ "CONNECTED TO", "address", NULL, COLUMN_REQUIRED },
+		{ "FROM", "local", NULL, COLUMN_REQUIRED },
+		{ "INTERFACE", "interface", NULL, COLUMN_OPTIONAL },
+		{ "DIGESTS", "header_digest", format_digests, COLUMN_OPTIONAL },
 	},
 };
 
 static enum status run_connections(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	const enum status status = session_give(context, arguments_word(arguments, 0), parameters);
+	const enum status status = session_selector_add_id(context, arguments_word(arguments, 0), parameters);
 
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);

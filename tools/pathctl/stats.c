@@ -11,58 +11,58 @@ static const struct table map_stats = {
 	.list = "maps",
 	.empty = "no maps",
 	.columns = {
-		{ "MAP", "map", NULL, COLUMN_FOLDED },
-		{ "CLIENTS", "clients", cell_number, COLUMN_KEPT },
-		{ "IN FLIGHT", "inflight", cell_number, COLUMN_KEPT },
-		{ "WAITING", "queued", cell_number, COLUMN_KEPT },
-		{ "I/OS", "ios", cell_number, COLUMN_KEPT },
-		{ "ERRORS", "errors", cell_number, COLUMN_KEPT },
-		{ "RETRIES", "retries", cell_number, COLUMN_KEPT },
-		{ "FAILOVERS", "failovers", cell_number, COLUMN_SPARE },
-		{ "SLOWEST MS", "longest_ms", cell_number, COLUMN_KEPT },
+		{ "MAP", "map", NULL, COLUMN_WRAPPED },
+		{ "CLIENTS", "clients", cell_number, COLUMN_REQUIRED },
+		{ "IN FLIGHT", "inflight", cell_number, COLUMN_REQUIRED },
+		{ "WAITING", "queued", cell_number, COLUMN_REQUIRED },
+		{ "I/OS", "ios", cell_number, COLUMN_REQUIRED },
+		{ "ERRORS", "errors", cell_number, COLUMN_REQUIRED },
+		{ "RETRIES", "retries", cell_number, COLUMN_REQUIRED },
+		{ "FAILOVERS", "failovers", cell_number, COLUMN_OPTIONAL },
+		{ "SLOWEST MS", "longest_ms", cell_number, COLUMN_REQUIRED },
 	},
 };
 
 static const struct table path_stats = {
 	.list = "paths",
 	.columns = {
-		{ "PATH", "path", NULL, COLUMN_KEPT },
-		{ "MAP", "map", NULL, COLUMN_FOLDED },
-		{ "IN FLIGHT", "inflight", cell_number, COLUMN_KEPT },
-		{ "READS", "reads", cell_number, COLUMN_SPARE },
-		{ "READ", "bytes_read", cell_bytes, COLUMN_KEPT },
-		{ "WRITES", "writes", cell_number, COLUMN_SPARE },
-		{ "WRITTEN", "bytes_written", cell_bytes, COLUMN_KEPT },
-		{ "OTHERS", "others", cell_number, COLUMN_SPARE },
-		{ "ERRORS", "errors", cell_number, COLUMN_KEPT },
-		{ "RETRIES", "retries", cell_number, COLUMN_KEPT },
+		{ "PATH", "path", NULL, COLUMN_REQUIRED },
+		{ "MAP", "map", NULL, COLUMN_WRAPPED },
+		{ "IN FLIGHT", "inflight", cell_number, COLUMN_REQUIRED },
+		{ "READS", "reads", cell_number, COLUMN_OPTIONAL },
+		{ "READ", "bytes_read", cell_bytes, COLUMN_REQUIRED },
+		{ "WRITES", "writes", cell_number, COLUMN_OPTIONAL },
+		{ "WRITTEN", "bytes_written", cell_bytes, COLUMN_REQUIRED },
+		{ "OTHERS", "others", cell_number, COLUMN_OPTIONAL },
+		{ "ERRORS", "errors", cell_number, COLUMN_REQUIRED },
+		{ "RETRIES", "retries", cell_number, COLUMN_REQUIRED },
 	},
 };
 
 static const struct table session_stats = {
 	.list = "sessions",
 	.columns = {
-		{ "SESSION", "session", cell_number, COLUMN_KEPT },
-		{ "PORTAL", "portal", NULL, COLUMN_KEPT },
-		{ "IN FLIGHT", "inflight", cell_number, COLUMN_KEPT },
-		{ "COMMANDS", "commands", cell_number, COLUMN_KEPT },
-		{ "IN", "bytes_in", cell_bytes, COLUMN_KEPT },
-		{ "OUT", "bytes_out", cell_bytes, COLUMN_KEPT },
-		{ "PINGS", "pings", cell_number, COLUMN_SPARE },
-		{ "ABORTS", "aborts", cell_number, COLUMN_SPARE },
-		{ "DIGEST ERRORS", "digest_errors", cell_number, COLUMN_SPARE },
+		{ "SESSION", "session", cell_number, COLUMN_REQUIRED },
+		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
+		{ "IN FLIGHT", "inflight", cell_number, COLUMN_REQUIRED },
+		{ "COMMANDS", "commands", cell_number, COLUMN_REQUIRED },
+		{ "IN", "bytes_in", cell_bytes, COLUMN_REQUIRED },
+		{ "OUT", "bytes_out", cell_bytes, COLUMN_REQUIRED },
+		{ "PINGS", "pings", cell_number, COLUMN_OPTIONAL },
+		{ "ABORTS", "aborts", cell_number, COLUMN_OPTIONAL },
+		{ "DIGEST ERRORS", "digest_errors", cell_number, COLUMN_OPTIONAL },
 	},
 };
 
-static void print(const struct screen *screen, struct json_object *answer)
+static void print(const struct screen *screen, struct json_object *reply)
 {
 	const struct table *const others[] = { &path_stats, &session_stats };
 
-	table_print(&map_stats, screen, answer);
+	table_print(&map_stats, screen, reply);
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
-		if (length_of(answer, others[i]->list) > 0)
+		if (length_of(reply, others[i]->list) > 0)
 			fputc('\n', screen->out);
-		table_print(others[i], screen, answer);
+		table_print(others[i], screen, reply);
 	}
 }
 
@@ -72,12 +72,12 @@ static enum status run(struct context *context, const struct arguments *argument
 	struct json_object *parameters = json_object_new_object();
 	enum status status;
 
-	give_text(parameters, "map", map);
+	json_add_text(parameters, "map", map);
 	status = show(context, "GetStats", parameters, print);
 	if (status != STATUS_DONE || !arguments_flag(arguments, "reset"))
 		return status;
 	parameters = json_object_new_object();
-	give_text(parameters, "map", map);
+	json_add_text(parameters, "map", map);
 	return ask(context, "ResetStats", parameters, &(struct json_object *){ NULL });
 }
 

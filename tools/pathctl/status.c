@@ -79,15 +79,15 @@ static void print_problem(const struct screen *screen, struct json_object *probl
 		print_since(screen, problem, " since ");
 }
 
-static void print_slow_failover(const struct screen *screen, struct json_object *answer)
+static void print_slow_failover(const struct screen *screen, struct json_object *reply)
 {
-	const size_t count = length_of(answer, "slow_failover");
+	const size_t count = length_of(reply, "slow_failover");
 
 	if (count == 0)
 		return;
 	fputs("slow failover\n", screen->out);
 	for (size_t i = 0; i < count; i++) {
-		struct json_object *entry = element_of(answer, "slow_failover", i);
+		struct json_object *entry = element_of(reply, "slow_failover", i);
 
 		fprintf(screen->out, "  session %lld: ", (long long)number_of(entry, "session"));
 		print_safe(screen->out, text_of(entry, "disk"), screen->utf8);
@@ -101,29 +101,29 @@ static void print_slow_failover(const struct screen *screen, struct json_object 
 	fputs("    hint: use such a LUN through a map, or move it to a separate target\n", screen->out);
 }
 
-void status_print(const struct screen *screen, struct json_object *answer)
+void status_print(const struct screen *screen, struct json_object *reply)
 {
 	char uptime[32];
 
-	print_fence(screen, element_of(answer, "problems", 0));
-	format_duration((int64_t)screen->now_us - number_of(answer, "started_us"), uptime,
+	print_fence(screen, element_of(reply, "problems", 0));
+	format_duration((int64_t)screen->now_us - number_of(reply, "started_us"), uptime,
 			sizeof(uptime));
-	fprintf(screen->out, "pathd %s  %s\n", text_of(answer, "version"),
-		text_of(answer, "state"));
-	fprintf(screen->out, "daemon    %s plane", text_of(answer, "plane"));
-	if (*text_of(answer, "plane_reason")) {
+	fprintf(screen->out, "pathd %s  %s\n", text_of(reply, "version"),
+		text_of(reply, "state"));
+	fprintf(screen->out, "daemon    %s plane", text_of(reply, "plane"));
+	if (*text_of(reply, "plane_reason")) {
 		fputs(" (", screen->out);
-		print_safe(screen->out, text_of(answer, "plane_reason"), screen->utf8);
+		print_safe(screen->out, text_of(reply, "plane_reason"), screen->utf8);
 		fputc(')', screen->out);
 	}
-	fprintf(screen->out, ", pid %lld, up %s\n", (long long)number_of(answer, "pid"), uptime);
-	fprintf(screen->out, "node      %s\n", text_of(answer, "node"));
-	print_counts(screen, member_of(answer, "counts"));
-	print_slow_failover(screen, answer);
-	if (length_of(answer, "problems") > 0)
+	fprintf(screen->out, ", pid %lld, up %s\n", (long long)number_of(reply, "pid"), uptime);
+	fprintf(screen->out, "node      %s\n", text_of(reply, "node"));
+	print_counts(screen, member_of(reply, "counts"));
+	print_slow_failover(screen, reply);
+	if (length_of(reply, "problems") > 0)
 		fputs("problems\n", screen->out);
-	for (size_t i = 0; i < length_of(answer, "problems"); i++) {
-		struct json_object *problem = element_of(answer, "problems", i);
+	for (size_t i = 0; i < length_of(reply, "problems"); i++) {
+		struct json_object *problem = element_of(reply, "problems", i);
 
 		fputs("  ", screen->out);
 		print_problem(screen, problem);
@@ -139,7 +139,7 @@ void status_print(const struct screen *screen, struct json_object *answer)
  * Monitoring systems expect performance data after a '|', so replace any '|' in the text, which may
  * come from a target.
  */
-static void print_first_problem(const struct screen *screen, struct json_object *answer)
+static void print_first_problem(const struct screen *screen, struct json_object *reply)
 {
 	cleanup(freep) char *text = NULL;
 	size_t size = 0;
@@ -148,27 +148,27 @@ static void print_first_problem(const struct screen *screen, struct json_object 
 	line.out = open_memstream(&text, &size);
 	if (!line.out)
 		return;
-	print_problem(&line, element_of(answer, "problems", 0));
+	print_problem(&line, element_of(reply, "problems", 0));
 	fclose(line.out);
 	for (size_t i = 0; i < size; i++)
 		fputc(text[i] == '|' ? '/' : text[i], screen->out);
 }
 
-static void print_check(const struct screen *screen, struct json_object *answer)
+static void print_check(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *counts = member_of(answer, "counts");
+	struct json_object *counts = member_of(reply, "counts");
 	const long long maps = number_of(counts, "maps");
 	const long long maps_absent = number_of(counts, "maps_absent");
 	const long long paths = number_of(counts, "paths");
 	const long long paths_usable = number_of(counts, "paths_usable");
-	const size_t problems = length_of(answer, "problems");
+	const size_t problems = length_of(reply, "problems");
 
-	fprintf(screen->out, "pathd %s: ", text_of(answer, "state"));
+	fprintf(screen->out, "pathd %s: ", text_of(reply, "state"));
 	if (problems == 0)
 		fprintf(screen->out, "%lld maps, %lld of %lld paths usable", maps, paths_usable,
 			paths);
 	else
-		print_first_problem(screen, answer);
+		print_first_problem(screen, reply);
 	if (problems > 1)
 		fprintf(screen->out, "; %zu more", problems - 1);
 	fprintf(screen->out, " | maps_ok=%lld;;;0;%lld paths_usable=%lld;;;0;%lld\n",
@@ -177,26 +177,26 @@ static void print_check(const struct screen *screen, struct json_object *answer)
 
 static enum status run_check(struct context *context, const struct arguments *arguments)
 {
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 	enum status status;
 
 	/* Time out before the monitoring system does, or it would not get the reason. */
 	if (!arguments_value(arguments, "timeout"))
 		context->timeout_s = CHECK_TIMEOUT_S;
-	status = ask(context, "GetStatus", NULL, &answer);
+	status = ask(context, "GetStatus", NULL, &reply);
 	if (status != STATUS_DONE)
 		return status;
 	if (context->json)
-		print_json(context->screen.out, answer);
+		print_json(context->screen.out, reply);
 	else
-		print_check(&context->screen, answer);
-	if (strcmp(text_of(answer, "state"), "ok") == 0)
+		print_check(&context->screen, reply);
+	if (strcmp(text_of(reply, "state"), "ok") == 0)
 		status = STATUS_CHECK_OK;
-	else if (strcmp(text_of(answer, "state"), "degraded") == 0)
+	else if (strcmp(text_of(reply, "state"), "degraded") == 0)
 		status = STATUS_CHECK_DEGRADED;
 	else
 		status = STATUS_CHECK_FAILED;
-	json_object_put(answer);
+	json_object_put(reply);
 	return status;
 }
 
@@ -215,17 +215,17 @@ static const struct option_spec status_options[] = {
 
 static enum status run_reload(struct context *context, const struct arguments *arguments)
 {
-	struct json_object *answer = NULL;
-	enum status status = ask(context, "Reload", NULL, &answer);
+	struct json_object *reply = NULL;
+	enum status status = ask(context, "Reload", NULL, &reply);
 
 	if (status != STATUS_DONE)
 		return status;
-	if (has(answer, "needs_restart") && !context->json)
+	if (has(reply, "needs_restart") && !context->json)
 		fprintf(context->screen.out, "%s changes at the next start only\n",
-			text_of(answer, "needs_restart"));
-	status = report_results(context, answer, "changes",
-				has(answer, "needs_restart") ? NULL : "nothing changed");
-	json_object_put(answer);
+			text_of(reply, "needs_restart"));
+	status = report_results(context, reply, "changes",
+				has(reply, "needs_restart") ? NULL : "nothing changed");
+	json_object_put(reply);
 	return status;
 }
 

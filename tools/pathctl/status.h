@@ -5,4 +5,4 @@ struct json_object;
 struct screen;
 
 /** status_print - print a GetStatus reply. */
-void status_print(const struct screen *screen, struct json_object *answer);
+void status_print(const struct screen *screen, struct json_object *reply);

@@ -98,32 +98,32 @@ static bool copy_output(int from, FILE *out)
 	}
 }
 
-static void add(const struct context *context, const char *command)
+static void add_command_output(const struct context *context, const char *command)
 {
 	FILE *out = context->screen.out;
-	int ends[2];
+	int pipe_fds[2];
 	pid_t child;
 
 	fprintf(out, "\n# %s\n", command);
 	fflush(out);
-	if (pipe2(ends, O_CLOEXEC) < 0) {
+	if (pipe2(pipe_fds, O_CLOEXEC) < 0) {
 		fprintf(out, "not run: %s\n", strerror(errno));
 		return;
 	}
 	child = fork();
 	if (child == 0)
-		run_shell(context, command, ends[1]);
-	close(ends[1]);
+		run_shell(context, command, pipe_fds[1]);
+	close(pipe_fds[1]);
 	if (child < 0) {
 		fprintf(out, "not run: %s\n", strerror(errno));
-	} else if (copy_output(ends[0], out)) {
+	} else if (copy_output(pipe_fds[0], out)) {
 		waitpid(child, NULL, 0);
 	} else {
 		/* The command may be stuck in the kernel, so do not wait for it to exit. */
 		fprintf(out, "\nnot ended after %d s\n", COMMAND_LIMIT_MS / 1000);
 		kill(-child, SIGKILL);
 	}
-	close(ends[0]);
+	close(pipe_fds[0]);
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
@@ -134,7 +134,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		return complain(context, NULL, "cannot find this program: %s", strerror(errno));
 	setenv("program", program, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
-		add(context, commands[i]);
+		add_command_output(context, commands[i]);
 	return STATUS_DONE;
 }
 

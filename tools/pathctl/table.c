@@ -15,7 +15,7 @@
 #include "text.h"
 
 #define CHOSEN_MAX 32 /* maximum number of columns in --output */
-#define BETWEEN "  "
+#define SEPARATOR "  "
 
 /* Derived from the "state" of a row. On a terminal, the worst rows are shown first. */
 enum health { HEALTH_OK, HEALTH_DEGRADED, HEALTH_FAILED };
@@ -33,7 +33,7 @@ struct choice {
 };
 
 /* Aborts if an allocation failed, which is acceptable for a command that only prints a list. */
-static void *must(void *memory)
+static void *check_alloc(void *memory)
 {
 	if (!memory)
 		abort();
@@ -106,9 +106,9 @@ static const char *choose(const struct table *table, const char *names, struct c
 /* The JSON form of an unknown column. Shell completion reads the column names from it. */
 static void print_column_error(FILE *out, const struct table *table)
 {
-	struct json_object *error = must(json_object_new_object());
-	struct json_object *parameters = must(json_object_new_object());
-	struct json_object *allowed = must(json_object_new_array());
+	struct json_object *error = check_alloc(json_object_new_object());
+	struct json_object *parameters = check_alloc(json_object_new_object());
+	struct json_object *allowed = check_alloc(json_object_new_array());
 
 	for (const struct column *column = table->columns; column->heading; column++) {
 		char name[32];
@@ -116,9 +116,9 @@ static void print_column_error(FILE *out, const struct table *table)
 		format_name(column, name, sizeof(name));
 		json_object_array_add(allowed, json_object_new_string(name));
 	}
-	give_text(parameters, "what", "--output");
+	json_add_text(parameters, "what", "--output");
 	json_object_object_add(parameters, "allowed", allowed);
-	give_text(error, "error", "org.pathd.InvalidValue");
+	json_add_text(error, "error", "org.pathd.InvalidValue");
 	json_object_object_add(error, "parameters", parameters);
 	print_json(out, error);
 	json_object_put(error);
@@ -146,8 +146,8 @@ enum status table_choose(struct context *context, const struct arguments *argume
 			 column == table->columns ? "" : ",", name);
 	}
 	if (choice.count == ARRAY_SIZE(choice.columns))
-		return misuse(context, NULL, "--output: more than %d columns", CHOSEN_MAX);
-	return misuse(context, allowed,
+		return usage_error(context, NULL, "--output: more than %d columns", CHOSEN_MAX);
+	return usage_error(context, allowed,
 		      "--output: there is no column '%.*s', nor such a field in --json",
 		      (int)strcspn(wrong, ","), wrong);
 }
@@ -231,10 +231,10 @@ static char *format_cell(const struct column *column, const struct screen *scree
 		snprintf(cell.text, sizeof(cell.text), "%s",
 			 value_of(&cell) ? json_object_get_string(value_of(&cell)) : "");
 	squeeze(cell.text);
-	out = must(open_memstream(&safe, &size));
+	out = check_alloc(open_memstream(&safe, &size));
 	print_safe(out, *cell.text ? cell.text : "-", screen->utf8);
 	fclose(out);
-	return must(safe);
+	return check_alloc(safe);
 }
 
 /* ---- rows ---- */
@@ -270,7 +270,7 @@ static void add_row(const struct table *table, const struct screen *screen, stru
 		[HEALTH_DEGRADED] = "yellow",
 		[HEALTH_FAILED] = "red",
 	};
-	struct libscols_line *line = must(scols_table_new_line(lines, NULL));
+	struct libscols_line *line = check_alloc(scols_table_new_line(lines, NULL));
 	const char *colour = colours[health_of(table, row)];
 
 	if (colour)
@@ -286,14 +286,14 @@ static void add_row(const struct table *table, const struct screen *screen, stru
 
 /* With @worst_first, adds the failed rows first, then the degraded ones, then the rest. */
 static void add_rows(const struct table *table, const struct screen *screen,
-		     struct json_object *answer, bool worst_first, struct choice *choice,
+		     struct json_object *reply, bool worst_first, struct choice *choice,
 		     struct libscols_table *lines)
 {
-	const size_t count = length_of(answer, table->list);
+	const size_t count = length_of(reply, table->list);
 
 	for (int health = worst_first ? HEALTH_FAILED : HEALTH_OK; health >= HEALTH_OK; health--)
 		for (size_t i = 0; i < count; i++) {
-			struct json_object *row = element_of(answer, table->list, i);
+			struct json_object *row = element_of(reply, table->list, i);
 
 			if (!worst_first || (int)health_of(table, row) == health)
 				add_row(table, screen, row, choice, lines);
@@ -306,22 +306,22 @@ static size_t width_of(const struct choice *choice, struct libscols_table *lines
 
 	for (size_t i = 0; i < choice->count; i++)
 		if (!scols_column_is_hidden(scols_table_get_column(lines, i)))
-			width += choice->widths[i] + (width > 0 ? strlen(BETWEEN) : 0);
+			width += choice->widths[i] + (width > 0 ? strlen(SEPARATOR) : 0);
 	return width;
 }
 
 /* Hides optional columns, starting from the right, until the table fits. */
-static void fit(const struct choice *choice, struct libscols_table *lines, size_t room)
+static void fit(const struct choice *choice, struct libscols_table *lines, size_t max_width)
 {
-	for (size_t i = choice->count; i-- > 0 && width_of(choice, lines) > room;)
-		if (choice->columns[i]->room == COLUMN_SPARE)
+	for (size_t i = choice->count; i-- > 0 && width_of(choice, lines) > max_width;)
+		if (choice->columns[i]->room == COLUMN_OPTIONAL)
 			scols_column_set_flags(scols_table_get_column(lines, i), SCOLS_FL_HIDDEN);
 }
 
 static struct libscols_table *new_lines(const struct screen *screen, struct choice *choice,
-					bool headings, size_t room)
+					bool headings, size_t max_width)
 {
-	struct libscols_table *lines = must(scols_new_table());
+	struct libscols_table *lines = check_alloc(scols_new_table());
 
 	for (size_t i = 0; i < choice->count; i++) {
 		const struct column *column = choice->columns[i];
@@ -333,23 +333,23 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 
 		if (headings) {
 			choice->widths[i] = strlen(column->heading);
-			flags |= column->room == COLUMN_FOLDED ? SCOLS_FL_WRAP : 0;
+			flags |= column->room == COLUMN_WRAPPED ? SCOLS_FL_WRAP : 0;
 		}
-		must(scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
+		check_alloc(scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
 	}
 	scols_table_enable_noheadings(lines, !headings);
 	scols_table_enable_noencoding(lines, true); /* format_cell() has sanitized the cells */
 	scols_table_enable_colors(lines, screen->colour);
-	scols_table_set_column_separator(lines, BETWEEN);
-	scols_table_set_termforce(lines, headings && room ? SCOLS_TERMFORCE_ALWAYS :
+	scols_table_set_column_separator(lines, SEPARATOR);
+	scols_table_set_termforce(lines, headings && max_width ? SCOLS_TERMFORCE_ALWAYS :
 							    SCOLS_TERMFORCE_NEVER);
-	scols_table_set_termwidth(lines, room);
+	scols_table_set_termwidth(lines, max_width);
 	return lines;
 }
 
 /* Formats the table as a new string. A @max_width of 0 means no limit. */
 static char *render(const struct table *table, const struct screen *screen,
-		    struct json_object *answer, bool headings, size_t room)
+		    struct json_object *reply, bool headings, size_t max_width)
 {
 	struct choice choice = { 0 };
 	struct libscols_table *lines;
@@ -357,35 +357,35 @@ static char *render(const struct table *table, const struct screen *screen,
 
 	if (!screen->columns || choose(table, screen->columns, &choice) != NULL)
 		choose_all(table, &choice);
-	lines = new_lines(screen, &choice, headings, room);
-	add_rows(table, screen, answer, headings && room, &choice, lines);
-	if (room && !screen->columns)
-		fit(&choice, lines, room);
+	lines = new_lines(screen, &choice, headings, max_width);
+	add_rows(table, screen, reply, headings && max_width, &choice, lines);
+	if (max_width && !screen->columns)
+		fit(&choice, lines, max_width);
 	if (scols_print_table_to_string(lines, &text) != 0)
 		abort();
 	scols_unref_table(lines);
-	return must(text);
+	return check_alloc(text);
 }
 
-void table_print(const struct table *table, const struct screen *screen, struct json_object *answer)
+void table_print(const struct table *table, const struct screen *screen, struct json_object *reply)
 {
 	char *text;
 
-	if (length_of(answer, table->list) == 0) {
+	if (length_of(reply, table->list) == 0) {
 		if (table->empty)
 			fprintf(screen->out, "%s\n", table->empty);
 		return;
 	}
-	text = render(table, screen, answer, true, screen->width);
+	text = render(table, screen, reply, true, screen->width);
 	fprintf(screen->out, "%s\n", text);
 	free(text);
 }
 
-char *table_rows(const struct table *table, const struct screen *screen, struct json_object *answer,
+char *table_rows(const struct table *table, const struct screen *screen, struct json_object *reply,
 		 size_t indent)
 {
-	if (length_of(answer, table->list) == 0)
-		return must(strdup(""));
-	return render(table, screen, answer, false,
+	if (length_of(reply, table->list) == 0)
+		return check_alloc(strdup(""));
+	return render(table, screen, reply, false,
 		      screen->width > indent ? screen->width - indent : 0);
 }

@@ -19,10 +19,10 @@ struct screen;
 #define COLUMNS_MAX 12
 
 /** What happens to a column if the terminal is too narrow. */
-enum column_room {
-	COLUMN_KEPT,
-	COLUMN_FOLDED, /* wrapped over several lines */
-	COLUMN_SPARE,  /* omitted, starting with the rightmost */
+enum column_overflow {
+	COLUMN_REQUIRED,
+	COLUMN_WRAPPED, /* wrapped over several lines */
+	COLUMN_OPTIONAL,  /* omitted, starting with the rightmost */
 };
 
 /** A cell that is being formatted. */
@@ -37,7 +37,7 @@ struct column {
 	const char *heading; /* "IN FLIGHT", which --output calls in-flight */
 	const char *member;  /* member of a row; may be nested, as in "stats.inflight" */
 	void (*format)(struct cell *cell); /* NULL prints the member unchanged */
-	enum column_room room;
+	enum column_overflow room;
 };
 
 struct table {
@@ -67,7 +67,7 @@ enum status table_choose(struct context *context, const struct arguments *argume
 
 /** table_print - print the headings and the rows of @reply. */
 void table_print(const struct table *table, const struct screen *screen,
-		 struct json_object *answer);
+		 struct json_object *reply);
 
 /**
  * table_rows - format the rows of @reply for a tree: one line each, in order, without headings.
@@ -75,7 +75,7 @@ void table_print(const struct table *table, const struct screen *screen,
  *
  * Returns a string that the caller frees.
  */
-char *table_rows(const struct table *table, const struct screen *screen, struct json_object *answer,
+char *table_rows(const struct table *table, const struct screen *screen, struct json_object *reply,
 		 size_t indent);
 
 /* ---- cell formatters ---- */

@@ -29,11 +29,11 @@ static const struct table target_table = {
 	.name = "name",
 	.empty = "no targets; `pathctl portal add ADDRESS` looks for some",
 	.columns = {
-		{ "TARGET", "name", NULL, COLUMN_FOLDED },
-		{ "PORTALS", "portals", cell_length, COLUMN_KEPT },
-		{ "SESSIONS", "sessions", cell_number, COLUMN_KEPT },
-		{ "PERSISTENT", "persistent", cell_yes, COLUMN_SPARE },
-		{ "FOUND BY", "mechanisms", format_found_by, COLUMN_SPARE },
+		{ "TARGET", "name", NULL, COLUMN_WRAPPED },
+		{ "PORTALS", "portals", cell_length, COLUMN_REQUIRED },
+		{ "SESSIONS", "sessions", cell_number, COLUMN_REQUIRED },
+		{ "PERSISTENT", "persistent", cell_yes, COLUMN_OPTIONAL },
+		{ "FOUND BY", "mechanisms", format_found_by, COLUMN_OPTIONAL },
 	},
 };
 
@@ -57,16 +57,16 @@ static void format_logged_in(struct cell *cell)
 static const struct table portal_rows = {
 	.list = "portals",
 	.columns = {
-		{ "PORTAL", "portal", NULL, COLUMN_KEPT },
-		{ "GROUP", "tag", format_group, COLUMN_KEPT },
-		{ "LOGGED IN", "logged_in", format_logged_in, COLUMN_KEPT },
-		{ "FOUND BY", "mechanism", NULL, COLUMN_KEPT },
+		{ "PORTAL", "portal", NULL, COLUMN_REQUIRED },
+		{ "GROUP", "tag", format_group, COLUMN_REQUIRED },
+		{ "LOGGED IN", "logged_in", format_logged_in, COLUMN_REQUIRED },
+		{ "FOUND BY", "mechanism", NULL, COLUMN_REQUIRED },
 	},
 };
 
-static void print_one(const struct screen *screen, struct json_object *answer)
+static void print_one(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *target = element_of(answer, "targets", 0);
+	struct json_object *target = element_of(reply, "targets", 0);
 	cleanup(freep) char *rows = table_rows(&portal_rows, screen, target, TREE_INDENT);
 
 	print_safe(screen->out, text_of(target, "name"), screen->utf8);
@@ -83,7 +83,7 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	struct json_object *parameters = arguments_flag(arguments, "all") ? json_object_new_object() : NULL;
 
 	if (parameters)
-		give_flag(parameters, "all", true);
+		json_add_flag(parameters, "all", true);
 	return show_list(context, arguments, "ListTargets", parameters, &target_table);
 }
 
@@ -91,7 +91,7 @@ static enum status run_show(struct context *context, const struct arguments *arg
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	return show(context, "ListTargets", parameters, print_one);
 }
 
@@ -103,11 +103,11 @@ static enum status run_add(struct context *context, const struct arguments *argu
 	enum status status;
 
 	if (hidden != (arguments->word_count == 1))
-		return misuse(context, "a hidden target has only options: its portals come from discovery",
+		return usage_error(context, "a hidden target has only options: its portals come from discovery",
 			      "target add needs either ADDRESS or --hidden");
 	parameters = json_object_new_object();
 	portals = json_object_new_array();
-	status = login_options_give(context, arguments, parameters);
+	status = add_login_options(context, arguments, parameters);
 	for (size_t i = 1; i < arguments->word_count; i++)
 		json_object_array_add(portals, json_object_new_string(arguments->words[i]));
 	json_object_object_add(parameters, "portals", portals);
@@ -115,10 +115,10 @@ static enum status run_add(struct context *context, const struct arguments *argu
 		json_object_put(parameters);
 		return status;
 	}
-	give_text(parameters, "target", arguments_word(arguments, 0));
-	give_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
-	give_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
-	give_flag(parameters, "hidden", hidden);
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_flag(parameters, "volatile", arguments_flag(arguments, "volatile"));
+	json_add_flag(parameters, "amend", arguments_value(arguments, "secret-file") != NULL);
+	json_add_flag(parameters, "hidden", hidden);
 	return show(context, "AddTarget", parameters, NULL);
 }
 
@@ -126,7 +126,7 @@ static enum status run_remove(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = json_object_new_object();
 
-	give_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
 	return show(context, "RemoveTarget", parameters, NULL);
 }
 

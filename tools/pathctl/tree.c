@@ -29,7 +29,7 @@ const char *tree_rows(const struct screen *screen, const char *prefix, const cha
 	return text;
 }
 
-void tree_deeper(const struct screen *screen, const char *prefix, bool last, char *out)
+void tree_child_prefix(const struct screen *screen, const char *prefix, bool last, char *out)
 {
 	const char *line = screen->utf8 ? "│  " : "|  ";
 

@@ -21,7 +21,7 @@ const char *tree_rows(const struct screen *screen, const char *prefix, const cha
 /** tree_child_prefix - write the prefix for a node's children to @out (TREE_PREFIX_MAX bytes). */
 #define TREE_PREFIX_MAX 64
 #define TREE_INDENT 3 /* terminal columns per level */
-void tree_deeper(const struct screen *screen, const char *prefix, bool last, char *out);
+void tree_child_prefix(const struct screen *screen, const char *prefix, bool last, char *out);
 
 /** tree_note - print an attribute line "│  label     text" between a node and its children. */
 void tree_note(const struct screen *screen, const char *prefix, const char *label,

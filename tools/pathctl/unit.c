@@ -16,7 +16,7 @@
 #define WITHIN_MAX_MS 600000
 
 /* Parses --within, such as 10s, 500ms or 2m. A number without a suffix means seconds. */
-static enum status give_within(struct context *context, const struct arguments *arguments,
+static enum status add_wait_time(struct context *context, const struct arguments *arguments,
 			       struct json_object *parameters)
 {
 	static const struct {
@@ -34,9 +34,9 @@ static enum status give_within(struct context *context, const struct arguments *
 			ms = number * units[i].ms;
 	}
 	if (ms < 100 || ms > WITHIN_MAX_MS)
-		return misuse(context, "allowed: 100ms to 10m, as 10s", "--within %s: not accepted", text);
+		return usage_error(context, "allowed: 100ms to 10m, as 10s", "--within %s: not accepted", text);
 	if (text)
-		give_number(parameters, "within_ms", ms);
+		json_add_number(parameters, "within_ms", ms);
 	/*
 	 * Wait longer than the daemon does, because its reply explains why the operation timed out.
 	 */
@@ -46,26 +46,26 @@ static enum status give_within(struct context *context, const struct arguments *
 }
 
 /* A single positional argument is added as the parameter @name. Two are a target and a LUN. */
-static enum status give_unit(struct context *context, const struct arguments *arguments,
+static enum status add_lun_arguments(struct context *context, const struct arguments *arguments,
 			     const char *name, struct json_object *parameters)
 {
 	long long lun;
 
 	if (arguments->word_count == 1) {
-		give_text(parameters, name, arguments_word(arguments, 0));
+		json_add_text(parameters, name, arguments_word(arguments, 0));
 		return STATUS_DONE;
 	}
 	if (number_parse(context, "LUN", arguments_word(arguments, 1), 0, LUN_MAX, &lun) != STATUS_DONE)
 		return STATUS_USAGE;
-	give_text(parameters, "target", arguments_word(arguments, 0));
-	give_number(parameters, "lun", lun);
+	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_number(parameters, "lun", lun);
 	return STATUS_DONE;
 }
 
 /* Prints the device node or NBD socket of the map, for a script to open. */
-static void print_node(const struct screen *screen, struct json_object *answer)
+static void print_node(const struct screen *screen, struct json_object *reply)
 {
-	struct json_object *map = member_of(answer, "map");
+	struct json_object *map = member_of(reply, "map");
 	const char *node = text_of(map, "node");
 
 	print_safe(screen->out, node[0] ? node : text_of(map, "socket"), screen->utf8);
@@ -76,50 +76,50 @@ static enum status run_attach(struct context *context, const struct arguments *a
 {
 	struct json_object *parameters = json_object_new_object();
 	const char *paths = arguments_value(arguments, "paths");
-	enum status status = give_unit(context, arguments, "identity", parameters);
+	enum status status = add_lun_arguments(context, arguments, "identity", parameters);
 	long long count;
 
 	if (status == STATUS_DONE && paths) {
 		status = number_parse(context, "--paths", paths, 1, PATHS_MAX, &count);
 		if (status == STATUS_DONE)
-			give_number(parameters, "paths", count);
+			json_add_number(parameters, "paths", count);
 	}
 	if (status == STATUS_DONE)
-		status = give_within(context, arguments, parameters);
+		status = add_wait_time(context, arguments, parameters);
 	if (status == STATUS_DONE)
 		return show(context, "AttachUnit", parameters, print_node);
 	json_object_put(parameters);
 	return status;
 }
 
-static void print_said(const struct screen *screen, const char *before, const char *said)
+static void print_message(const struct screen *screen, const char *before, const char *message)
 {
-	if (!said[0])
+	if (!message[0])
 		return;
 	fputs(before, screen->out);
-	print_safe(screen->out, said, screen->utf8);
+	print_safe(screen->out, message, screen->utf8);
 	fputc('\n', screen->out);
 }
 
-static void print_detached(const struct screen *screen, struct json_object *answer)
+static void print_detached(const struct screen *screen, struct json_object *reply)
 {
-	print_said(screen, "nothing changed: ", text_of(answer, "unchanged"));
-	print_said(screen, "", text_of(answer, "unflushed"));
-	print_said(screen, "", text_of(answer, "key_left"));
+	print_message(screen, "nothing changed: ", text_of(reply, "unchanged"));
+	print_message(screen, "", text_of(reply, "unflushed"));
+	print_message(screen, "", text_of(reply, "key_left"));
 }
 
 static enum status run_detach(struct context *context, const struct arguments *arguments)
 {
 	struct json_object *parameters = json_object_new_object();
-	enum status status = give_unit(context, arguments, "map", parameters);
+	enum status status = add_lun_arguments(context, arguments, "map", parameters);
 
 	if (status == STATUS_DONE)
-		status = give_within(context, arguments, parameters);
+		status = add_wait_time(context, arguments, parameters);
 	if (status != STATUS_DONE) {
 		json_object_put(parameters);
 		return status;
 	}
-	give_flag(parameters, "force", arguments_flag(arguments, "force"));
+	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	return show(context, "DetachUnit", parameters, print_detached);
 }
 
@@ -146,4 +146,4 @@ static const struct verb verbs[] = {
 	{ 0 },
 };
 
-const struct noun noun_unit = { "unit", "One unit of a target, attached and detached", verbs };
+const struct noun noun_lun = { "unit", "One unit of a target, attached and detached", verbs };

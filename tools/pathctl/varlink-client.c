@@ -13,7 +13,7 @@
 
 #include "varlink-client.h"
 
-#define ANSWER_MAX (256U << 20)
+#define REPLY_BYTES_MAX (256U << 20)
 #define READ_STEP 65536
 #define DEPTH_MAX 32
 
@@ -40,14 +40,14 @@ static enum cause cause_of(int error)
 	}
 }
 
-static int too_late(int timeout_ms, struct fault *fault)
+static int timeout_error(int timeout_ms, struct fault *fault)
 {
-	return fault_because(fault, CAUSE_DAEMON_SILENT, -ETIMEDOUT,
+	return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ETIMEDOUT,
 			     "pathd did not answer within %d seconds", timeout_ms / 1000);
 }
 
 /* SO_SNDTIMEO limits send(), and also connect() while the daemon's listen backlog is full. */
-static void limit_waiting(int fd, int timeout_ms)
+static void set_send_timeout(int fd, int timeout_ms)
 {
 	const struct timeval timeout = { .tv_sec = timeout_ms / 1000,
 					 .tv_usec = timeout_ms % 1000 * 1000 };
@@ -63,17 +63,17 @@ int client_open(const char *path, int timeout_ms, struct client **out, struct fa
 	struct client *client;
 
 	if (strlen(path) >= sizeof(address.sun_path))
-		return fault_because(fault, CAUSE_BAD_SOCKET, -ENAMETOOLONG,
+		return fault_set_cause(fault, CAUSE_BAD_SOCKET, -ENAMETOOLONG,
 				     "%s: longer than %zu bytes", path,
 				     sizeof(address.sun_path) - 1);
 	strcpy(address.sun_path, path);
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0)
-		limit_waiting(fd, timeout_ms);
+		set_send_timeout(fd, timeout_ms);
 	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
 		if (errno == EAGAIN)
-			return too_late(timeout_ms, fault);
-		return fault_because(fault, cause_of(errno), -errno, "cannot reach pathd at %s: %s",
+			return timeout_error(timeout_ms, fault);
+		return fault_set_cause(fault, cause_of(errno), -errno, "cannot reach pathd at %s: %s",
 				     path, strerror(errno));
 	}
 	client = calloc(1, sizeof(*client));
@@ -122,11 +122,11 @@ int client_send(struct client *client, const char *method, struct json_object *p
 		if (count < 0 && errno == EPIPE)
 			break;
 		if (count < 0 && errno == EAGAIN) {
-			result = too_late(client->timeout_ms, fault);
+			result = timeout_error(client->timeout_ms, fault);
 			break;
 		}
 		if (count < 0) {
-			result = fault_because(fault, CAUSE_DAEMON_SILENT, -errno,
+			result = fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
 					       "cannot ask pathd: %s", strerror(errno));
 			break;
 		}
@@ -145,10 +145,10 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 	if (client->capacity - client->length < READ_STEP) {
 		char *bytes = realloc(client->bytes, client->capacity * 2 + READ_STEP);
 
-		if (!bytes || client->capacity > ANSWER_MAX) {
+		if (!bytes || client->capacity > REPLY_BYTES_MAX) {
 			free(bytes);
 			client->bytes = NULL;
-			return fault_because(fault, CAUSE_DAEMON_SILENT, -ENOMEM,
+			return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ENOMEM,
 					     "the answer is too large");
 		}
 		client->bytes = bytes;
@@ -158,14 +158,14 @@ static int read_some(struct client *client, int timeout_ms, struct fault *fault)
 		ready = poll(&poller, 1, timeout_ms);
 	while (ready < 0 && errno == EINTR);
 	if (ready == 0)
-		return too_late(timeout_ms, fault);
+		return timeout_error(timeout_ms, fault);
 	count = recv(client->fd, client->bytes + client->length, client->capacity - client->length,
 		     0);
 	if (count == 0)
-		return fault_because(fault, CAUSE_DAEMON_SILENT, -ECONNRESET,
+		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -ECONNRESET,
 				     "pathd closed the connection");
 	if (count < 0 && errno != EINTR)
-		return fault_because(fault, CAUSE_DAEMON_SILENT, -errno,
+		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -errno,
 				     "cannot read pathd's answer: %s", strerror(errno));
 	client->length += count > 0 ? (size_t)count : 0;
 	return 0;
@@ -188,7 +188,7 @@ static struct json_object *parse(const char *text, size_t length)
 	return object;
 }
 
-int client_receive(struct client *client, int timeout_ms, struct json_object **answer,
+int client_receive(struct client *client, int timeout_ms, struct json_object **reply,
 		   struct fault *fault)
 {
 	char *end;
@@ -203,12 +203,12 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **a
 			return fault->code;
 	}
 	length = (size_t)(end - client->bytes);
-	*answer = parse(client->bytes, length);
+	*reply = parse(client->bytes, length);
 	client->length -= length + 1;
 	memmove(client->bytes, end + 1, client->length);
 	client->scanned = 0;
-	if (!*answer)
-		return fault_because(fault, CAUSE_DAEMON_SILENT, -EPROTO,
+	if (!*reply)
+		return fault_set_cause(fault, CAUSE_DAEMON_TIMEOUT, -EPROTO,
 				     "pathd's answer is not Varlink");
 	return 0;
 }

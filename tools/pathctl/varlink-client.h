@@ -37,5 +37,5 @@ int client_send(struct client *client, const char *method, struct json_object *p
  * negative errno in @fault, including -ETIMEDOUT, -ECONNRESET (the daemon closed the connection)
  * and -EPROTO (the reply is not valid Varlink).
  */
-int client_receive(struct client *client, int timeout_ms, struct json_object **answer,
+int client_receive(struct client *client, int timeout_ms, struct json_object **reply,
 		   struct fault *fault);

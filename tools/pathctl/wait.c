@@ -16,13 +16,13 @@
 #include "json.h"
 #include "varlink-client.h"
 
-#define PAUSE_MS 200
+#define POLL_INTERVAL_MS 200
 /*
  * minimum wait for a reply, even past the deadline, so that a slow daemon can report what is
  * missing
  */
-#define ANSWER_MS 10000
-#define DENIED_MS 5000 /* a starting daemon needs a moment to give its group access to the socket */
+#define REPLY_TIMEOUT_MIN_MS 10000
+#define DENIED_GRACE_MS 5000 /* a starting daemon needs a moment to give its group access to the socket */
 
 static int64_t now_ms(void)
 {
@@ -36,23 +36,23 @@ static int64_t now_ms(void)
  * Calls ListVolumes. Returns the whole Varlink message, which may be an error reply, or NULL with
  * the reason in @fault.
  */
-static struct json_object *look(struct context *context, const char *map, int timeout_ms,
+static struct json_object *query_volumes(struct context *context, const char *map, int timeout_ms,
 				struct fault *fault)
 {
 	struct json_object *parameters;
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 
 	if (!context->client && client_open(context->socket_path, timeout_ms, &context->client, fault) < 0)
 		return NULL;
 	parameters = json_object_new_object();
-	give_text(parameters, "map", map);
+	json_add_text(parameters, "map", map);
 	if (client_send(context->client, "org.pathd.ListVolumes", parameters, false, fault) == 0)
-		client_receive(context->client, timeout_ms, &answer, fault);
-	if (!answer || has(answer, "error")) {
+		client_receive(context->client, timeout_ms, &reply, fault);
+	if (!reply || has(reply, "error")) {
 		client_close(context->client);
 		context->client = NULL;
 	}
-	return answer;
+	return reply;
 }
 
 static bool is_ready(struct json_object *volume)
@@ -61,12 +61,12 @@ static bool is_ready(struct json_object *volume)
 }
 
 /* Whether waiting longer is pointless: all maps are ready, or the error is permanent. */
-static bool is_final(struct json_object *answer)
+static bool is_final(struct json_object *reply)
 {
-	struct json_object *parameters = member_of(answer, "parameters");
+	struct json_object *parameters = member_of(reply, "parameters");
 	const char *cause = text_of(parameters, "cause");
 
-	if (has(answer, "error"))
+	if (has(reply, "error"))
 		return strcmp(cause, "early-daemon") != 0 && strcmp(cause, "too-many-connections") != 0;
 	for (size_t i = 0; i < length_of(parameters, "volumes"); i++)
 		if (!is_ready(element_of(parameters, "volumes", i)))
@@ -74,7 +74,7 @@ static bool is_final(struct json_object *answer)
 	return true;
 }
 
-static enum status tell_volumes(struct context *context, struct json_object *parameters, const char *map)
+static enum status report_volumes(struct context *context, struct json_object *parameters, const char *map)
 {
 	const size_t count = length_of(parameters, "volumes");
 	size_t missing = 0;
@@ -100,40 +100,40 @@ static enum status tell_volumes(struct context *context, struct json_object *par
 	return STATUS_DONE;
 }
 
-static enum status tell(struct context *context, struct json_object *answer, const char *map)
+static enum status report_reply(struct context *context, struct json_object *reply, const char *map)
 {
-	struct json_object *parameters = member_of(answer, "parameters");
+	struct json_object *parameters = member_of(reply, "parameters");
 
-	if (!has(answer, "error"))
-		return tell_volumes(context, parameters, map);
+	if (!has(reply, "error"))
+		return report_volumes(context, parameters, map);
 	if (context->json)
-		print_json(context->screen.out, answer);
-	return complain_about_error(context, text_of(answer, "error"), parameters);
+		print_json(context->screen.out, reply);
+	return report_daemon_error(context, text_of(reply, "error"), parameters);
 }
 
 enum status wait_for_volumes(struct context *context, const char *map)
 {
 	const int64_t deadline_ms = now_ms() + context->timeout_s * 1000LL;
-	int64_t let_in_ms = now_ms(); /* last attempt that was not denied access */
+	int64_t not_denied_ms = now_ms(); /* last attempt that was not denied access */
 
 	for (;;) {
 		const int64_t left_ms = deadline_ms - now_ms();
 		struct fault fault = { 0 };
-		struct json_object *answer = look(context, map, (int)MAX_OF(left_ms, (int64_t)ANSWER_MS), &fault);
+		struct json_object *reply = query_volumes(context, map, (int)MAX_OF(left_ms, (int64_t)REPLY_TIMEOUT_MIN_MS), &fault);
 		const bool late = now_ms() >= deadline_ms;
 
-		if (answer && (late || is_final(answer))) {
-			const enum status status = tell(context, answer, map);
+		if (reply && (late || is_final(reply))) {
+			const enum status status = report_reply(context, reply, map);
 
-			json_object_put(answer);
+			json_object_put(reply);
 			return status;
 		}
 		if (fault.cause != CAUSE_NOT_IN_GROUP)
-			let_in_ms = now_ms();
-		if (!answer && (late || fault.cause == CAUSE_BAD_SOCKET || now_ms() - let_in_ms > DENIED_MS))
-			return complain_about_connection(context, &fault);
-		json_object_put(answer);
-		nanosleep(&(struct timespec){ .tv_nsec = PAUSE_MS * 1000000L }, NULL);
+			not_denied_ms = now_ms();
+		if (!reply && (late || fault.cause == CAUSE_BAD_SOCKET || now_ms() - not_denied_ms > DENIED_GRACE_MS))
+			return report_connection_error(context, &fault);
+		json_object_put(reply);
+		nanosleep(&(struct timespec){ .tv_nsec = POLL_INTERVAL_MS * 1000000L }, NULL);
 	}
 }
 

@@ -21,13 +21,13 @@
 /* ---- remaining paths ---- */
 
 /* A standby path is included, because it becomes usable when its controller takes over. */
-static bool carries(struct json_object *path)
+static bool can_handle_io(struct json_object *path)
 {
 	return flag_of(path, "usable") || strcmp(text_of(path, "state"), "standby") == 0;
 }
 
 /* Returns the portal or, for transports other than iSCSI, the name of the target port. */
-static const char *way_of(struct json_object *path)
+static const char *endpoint_of(struct json_object *path)
 {
 	const char *portal = text_of(path, "portal");
 
@@ -35,11 +35,11 @@ static const char *way_of(struct json_object *path)
 }
 
 /* Evaluates the map whose paths start at @first. Returns the index after its last path. */
-static size_t judge_map(struct json_object *answer, size_t first,
-			bool (*ends)(const void *owner, struct json_object *path),
+static size_t evaluate_map(struct json_object *reply, size_t first,
+			bool (*is_lost)(const void *owner, struct json_object *path),
 			const void *owner, struct json_object *maps)
 {
-	const char *map = text_of(element_of(answer, "paths", first), "map");
+	const char *map = text_of(element_of(reply, "paths", first), "map");
 	const char *any = NULL;
 	const char *staying = NULL;
 	bool was_redundant = false;
@@ -48,75 +48,75 @@ static size_t judge_map(struct json_object *answer, size_t first,
 	int64_t left = 0;
 	size_t at;
 
-	for (at = first; at < length_of(answer, "paths"); at++) {
-		struct json_object *path = element_of(answer, "paths", at);
+	for (at = first; at < length_of(reply, "paths"); at++) {
+		struct json_object *path = element_of(reply, "paths", at);
 
 		if (strcmp(text_of(path, "map"), map) != 0)
 			break;
-		if (!carries(path))
+		if (!can_handle_io(path))
 			continue;
-		was_redundant |= any && strcmp(any, way_of(path)) != 0;
-		any = way_of(path);
-		if (ends(owner, path)) {
+		was_redundant |= any && strcmp(any, endpoint_of(path)) != 0;
+		any = endpoint_of(path);
+		if (is_lost(owner, path)) {
 			lost++;
 			continue;
 		}
 		left++;
-		is_redundant |= staying && strcmp(staying, way_of(path)) != 0;
-		staying = way_of(path);
+		is_redundant |= staying && strcmp(staying, endpoint_of(path)) != 0;
+		staying = endpoint_of(path);
 	}
 	if (*map && lost > 0) {
 		const char *loses = was_redundant && !is_redundant ? "redundancy" : "some";
 		struct json_object *row = json_object_new_object();
 
-		give_text(row, "map", map);
-		give_text(row, "loses", left == 0 ? "all" : loses);
-		give_number(row, "paths", left + lost);
-		give_number(row, "paths_left", left);
-		give_flag(row, "redundant", is_redundant);
+		json_add_text(row, "map", map);
+		json_add_text(row, "loses", left == 0 ? "all" : loses);
+		json_add_number(row, "paths", left + lost);
+		json_add_number(row, "paths_left", left);
+		json_add_flag(row, "redundant", is_redundant);
 		json_object_array_add(maps, row);
 	}
 	return at;
 }
 
-struct json_object *what_if_judge(struct json_object *paths,
-				  bool (*ends)(const void *owner, struct json_object *path),
+struct json_object *what_if_evaluate(struct json_object *paths,
+				  bool (*is_lost)(const void *owner, struct json_object *path),
 				  const void *owner)
 {
-	struct json_object *answer = json_object_new_object();
+	struct json_object *reply = json_object_new_object();
 	struct json_object *maps = json_object_new_array();
 
 	for (size_t at = 0; at < length_of(paths, "paths");)
-		at = judge_map(paths, at, ends, owner, maps);
-	json_object_object_add(answer, "maps", maps);
-	return answer;
+		at = evaluate_map(paths, at, is_lost, owner, maps);
+	json_object_object_add(reply, "maps", maps);
+	return reply;
 }
 
-static bool is_calm(struct json_object *row)
+static bool stays_redundant(struct json_object *row)
 {
 	return strcmp(text_of(row, "loses"), "some") == 0 && flag_of(row, "redundant");
 }
 
-static size_t count(struct json_object *answer, const char *loses)
+static size_t count(struct json_object *reply, const char *loses)
 {
 	size_t found = 0;
 
-	for (size_t i = 0; i < length_of(answer, "maps"); i++)
-		found += strcmp(text_of(element_of(answer, "maps", i), "loses"), loses) == 0;
+	for (size_t i = 0; i < length_of(reply, "maps"); i++)
+		found += strcmp(text_of(element_of(reply, "maps", i), "loses"), loses) == 0;
 	return found;
 }
 
-void what_if_print(const struct screen *screen, struct json_object *answer)
+void what_if_print(const struct screen *screen, struct json_object *reply)
 {
-	const size_t maps = length_of(answer, "maps");
-	size_t calm = 0;
+	const size_t maps = length_of(reply, "maps");
+	size_t still_redundant = 0;
 
 	for (size_t i = 0; i < maps; i++) {
-		struct json_object *row = element_of(answer, "maps", i);
+		struct json_object *row = element_of(reply, "maps", i);
 		const char *loses = text_of(row, "loses");
 
-		if (is_calm(row)) {
-			calm++;
+		if (stays_redundant(row)) {
+			still_redundant++;
 			continue;
 		}
 		fputs("map ", screen->out);
@@ -132,9 +132,9 @@ void what_if_print(const struct screen *screen, struct json_object *answer)
 	}
 	if (maps == 0)
 		fputs("no map would lose a path\n", screen->out);
-	else if (calm > 0)
-		fprintf(screen->out, "%zu %smap%s would lose paths and stay redundant\n", calm,
-			calm < maps ? "more " : "", calm == 1 ? "" : "s");
+	else if (still_redundant > 0)
+		fprintf(screen->out, "%zu %smap%s would lose paths and stay redundant\n", still_redundant,
+			still_redundant < maps ? "more " : "", still_redundant == 1 ? "" : "s");
 }
 
 /* ---- session selection ---- */
@@ -149,7 +149,7 @@ static bool is_host_of(const char *host, const char *portal)
 	return colon && strlen(host) == length && strncasecmp(host, portal + bracketed, length) == 0;
 }
 
-static bool goes_to_portal(struct json_object *session, const char *name)
+static bool matches_portal(struct json_object *session, const char *name)
 {
 	const char *portal = text_of(session, "portal");
 	const char *port = strrchr(portal, ':');
@@ -158,16 +158,16 @@ static bool goes_to_portal(struct json_object *session, const char *name)
 	       (port && strcmp(port, ":3260") == 0 && is_host_of(name, portal));
 }
 
-static bool leaves_by_nic(struct json_object *session, const char *name)
+static bool matches_nic(struct json_object *session, const char *name)
 {
 	char interface[IF_NAMESIZE];
 
 	session_interface(session, interface);
-	return interface[0] && interface_needs(interface, name);
+	return interface[0] && interface_depends_on(interface, name);
 }
 
 /* @name is an address or target of a storage host or, for other transports, a local adapter. */
-static bool goes_to_host(struct json_object *session, const char *name)
+static bool matches_host(struct json_object *session, const char *name)
 {
 	return is_host_of(name, text_of(session, "portal")) ||
 	       is_host_of(name, text_of(session, "address")) ||
@@ -175,25 +175,25 @@ static bool goes_to_host(struct json_object *session, const char *name)
 	       strcmp(name, text_of(session, "device")) == 0;
 }
 
-struct ending {
+struct lost_sessions {
 	size_t count;
 	bool sessions[SESSIONS_MAX]; /* indexed by session ID */
 };
 
-static bool session_ends(const void *owner, struct json_object *path)
+static bool session_is_lost(const void *owner, struct json_object *path)
 {
-	const struct ending *ending = owner;
+	const struct lost_sessions *lost_sessions = owner;
 	const int64_t session = number_of(path, "session");
 
-	return session >= 0 && session < SESSIONS_MAX && ending->sessions[session];
+	return session >= 0 && session < SESSIONS_MAX && lost_sessions->sessions[session];
 }
 
-static void choose(struct json_object *answer, const char *name,
+static void choose(struct json_object *reply, const char *name,
 		   bool (*matches)(struct json_object *session, const char *name),
-		   struct ending *out)
+		   struct lost_sessions *out)
 {
-	for (size_t i = 0; i < length_of(answer, "sessions"); i++) {
-		struct json_object *session = element_of(answer, "sessions", i);
+	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
+		struct json_object *session = element_of(reply, "sessions", i);
 		const int64_t id = number_of(session, "id");
 
 		if (id < 0 || id >= SESSIONS_MAX || !matches(session, name))
@@ -207,31 +207,31 @@ static enum status run(struct context *context, const struct arguments *argument
 		       bool (*matches)(struct json_object *session, const char *name))
 {
 	const char *name = arguments_word(arguments, 0);
-	cleanup(freep) struct ending *ending = calloc(1, sizeof(*ending));
+	cleanup(freep) struct lost_sessions *lost_sessions = calloc(1, sizeof(*lost_sessions));
 	struct json_object *sessions = NULL;
 	struct json_object *paths = NULL;
 	enum status status;
 
-	if (!ending)
+	if (!lost_sessions)
 		return complain(context, NULL, "out of memory");
 	status = ask(context, "ListSessions", NULL, &sessions);
 	if (status == STATUS_DONE) {
-		choose(sessions, name, matches, ending);
-		if (ending->count == 0)
+		choose(sessions, name, matches, lost_sessions);
+		if (lost_sessions->count == 0)
 			status = complain(context, "`pathctl session list` shows them",
 					  "no session uses %s %s", arguments->verb->name, name);
 	}
 	if (status == STATUS_DONE)
 		status = ask(context, "ListPaths", NULL, &paths);
 	if (status == STATUS_DONE) {
-		struct json_object *answer = what_if_judge(paths, session_ends, ending);
+		struct json_object *reply = what_if_evaluate(paths, session_is_lost, lost_sessions);
 
 		if (context->json)
-			print_json(context->screen.out, answer);
+			print_json(context->screen.out, reply);
 		else
-			what_if_print(&context->screen, answer);
-		status = count(answer, "all") > 0 ? STATUS_FAILED : STATUS_DONE;
-		json_object_put(answer);
+			what_if_print(&context->screen, reply);
+		status = count(reply, "all") > 0 ? STATUS_FAILED : STATUS_DONE;
+		json_object_put(reply);
 	}
 	json_object_put(sessions);
 	json_object_put(paths);
@@ -240,17 +240,17 @@ static enum status run(struct context *context, const struct arguments *argument
 
 static enum status run_portal(struct context *context, const struct arguments *arguments)
 {
-	return run(context, arguments, goes_to_portal);
+	return run(context, arguments, matches_portal);
 }
 
 static enum status run_nic(struct context *context, const struct arguments *arguments)
 {
-	return run(context, arguments, leaves_by_nic);
+	return run(context, arguments, matches_nic);
 }
 
 static enum status run_host(struct context *context, const struct arguments *arguments)
 {
-	return run(context, arguments, goes_to_host);
+	return run(context, arguments, matches_host);
 }
 
 static const struct verb verbs[] = {

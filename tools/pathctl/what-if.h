@@ -15,8 +15,8 @@ struct screen;
  * "map", "loses" (all, redundancy or some), "paths" (those that can handle I/O now) and
  * "paths_left".
  */
-struct json_object *what_if_judge(struct json_object *paths,
-				  bool (*ends)(const void *owner, struct json_object *path),
+struct json_object *what_if_evaluate(struct json_object *paths,
+				  bool (*is_lost)(const void *owner, struct json_object *path),
 				  const void *owner);
 
-void what_if_print(const struct screen *screen, struct json_object *answer);
+void what_if_print(const struct screen *screen, struct json_object *reply);

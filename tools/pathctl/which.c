@@ -6,7 +6,7 @@
 
 #define SESSION_LAST 8191
 
-enum status session_give(struct context *context, const char *text, struct json_object *parameters)
+enum status session_selector_add_id(struct context *context, const char *text, struct json_object *parameters)
 {
 	long long session;
 
@@ -14,11 +14,11 @@ enum status session_give(struct context *context, const char *text, struct json_
 		return STATUS_DONE;
 	if (number_parse(context, "session", text, 0, SESSION_LAST, &session) != STATUS_DONE)
 		return STATUS_USAGE;
-	give_number(parameters, "session", session);
+	json_add_number(parameters, "session", session);
 	return STATUS_DONE;
 }
 
-enum status which_give(struct context *context, const struct arguments *arguments,
+enum status session_selector_add(struct context *context, const struct arguments *arguments,
 		       struct json_object *parameters)
 {
 	const char *target = arguments_word(arguments, 0);
@@ -27,12 +27,12 @@ enum status which_give(struct context *context, const struct arguments *argument
 	const bool all = arguments_flag(arguments, "all");
 
 	if (!target && !portal && !session && !all)
-		return misuse(context, "name a TARGET, --portal, --session, or --all",
+		return usage_error(context, "name a TARGET, --portal, --session, or --all",
 			      "which sessions?");
 	if (all && (target || portal || session))
-		return misuse(context, NULL, "--all excludes everything else");
-	give_text(parameters, "target", target);
-	give_text(parameters, "portal", portal);
-	give_flag(parameters, "everything", all);
-	return session_give(context, session, parameters);
+		return usage_error(context, NULL, "--all excludes everything else");
+	json_add_text(parameters, "target", target);
+	json_add_text(parameters, "portal", portal);
+	json_add_flag(parameters, "everything", all);
+	return session_selector_add_id(context, session, parameters);
 }

@@ -99,10 +99,10 @@ int pr_out_decode(const uint8_t cdb[PR_CDB_BYTES], const uint8_t *parameters, si
 	return 0;
 }
 
-static void finish(struct pr_reply *reply, size_t length, size_t room)
+static void finish(struct pr_reply *reply, size_t length, size_t alloc_length)
 {
 	reply->status = SCSI_GOOD;
-	reply->length = (uint32_t)MIN_OF(length, room);
+	reply->length = (uint32_t)MIN_OF(length, alloc_length);
 }
 
 static uint64_t key_of(struct json_object *object, const char *member)
@@ -113,7 +113,7 @@ static uint64_t key_of(struct json_object *object, const char *member)
 	return key;
 }
 
-void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size_t room)
+void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length)
 {
 	size_t length = 8;
 
@@ -130,10 +130,10 @@ void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size
 	put_be32(reply->data, (uint32_t)number_of(reservation, "generation"));
 	/* ADDITIONAL LENGTH covers all keys, including those that did not fit. */
 	put_be32(reply->data + 4, (uint32_t)length - 8);
-	finish(reply, length, room);
+	finish(reply, length, alloc_length);
 }
 
-void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation, size_t room)
+void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length)
 {
 	enum scsi_pr_type type = SCSI_PR_TYPE_NONE;
 	const size_t length = scsi_pr_type_parse(text_of(reservation, "type"), &type) == 0 ? 24 : 8;
@@ -143,24 +143,24 @@ void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservatio
 	put_be32(reply->data + 4, (uint32_t)length - 8);
 	put_be64(reply->data + 8, key_of(reservation, "holder"));
 	reply->data[21] = (uint8_t)type;
-	finish(reply, length, room);
+	finish(reply, length, alloc_length);
 }
 
-void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length, size_t room)
+void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length, size_t alloc_length)
 {
-	struct scsi_pr_capabilities can;
+	struct scsi_pr_capabilities capabilities;
 
-	if (scsi_pr_capabilities_decode(data, length, &can) < 0) {
+	if (scsi_pr_capabilities_decode(data, length, &capabilities) < 0) {
 		pr_reply_sense(reply, NOT_READY);
 		return;
 	}
 	memset(reply->data, 0, 8);
 	put_be16(reply->data, 8);
-	if (can.type_mask_valid) {
+	if (capabilities.type_mask_valid) {
 		reply->data[3] = 0x80;
 		/* Advertise only types 5 to 8, with which all registered paths can write. */
-		reply->data[4] = can.types & 0xe0;
-		reply->data[5] = can.types >> 8 & 0x01;
+		reply->data[4] = capabilities.types & 0xe0;
+		reply->data[5] = capabilities.types >> 8 & 0x01;
 	}
-	finish(reply, 8, room);
+	finish(reply, 8, alloc_length);
 }

@@ -51,7 +51,7 @@ int pr_out_decode(const uint8_t cdb[PR_CDB_BYTES], const uint8_t *parameters, si
 /* PERSISTENT RESERVE IN data, truncated to the command's @alloc_length (at most PR_DATA_MAX). */
 
 /** @reservation is an entry of a ListReservations reply. */
-void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size_t room);
-void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation, size_t room);
+void pr_reply_keys(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length);
+void pr_reply_reservation(struct pr_reply *reply, struct json_object *reservation, size_t alloc_length);
 /** @data is the LUN's response. Capabilities that pathd does not pass through are cleared. */
-void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length, size_t room);
+void pr_reply_capabilities(struct pr_reply *reply, const uint8_t *data, size_t length, size_t alloc_length);

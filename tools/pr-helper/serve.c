@@ -28,7 +28,7 @@ struct request {
 
 /* ---- bytes and descriptors ---- */
 
-static int take_descriptors(struct msghdr *message, int *device)
+static int receive_descriptors(struct msghdr *message, int *device)
 {
 	int result = 0;
 
@@ -78,7 +78,7 @@ static int read_all(int connection, void *bytes, size_t length, int *device)
 			return -errno;
 		if (count == 0)
 			return done == 0 ? -ENOTCONN : -EPROTO;
-		if (take_descriptors(&message, device) < 0)
+		if (receive_descriptors(&message, device) < 0)
 			return -EPROTO;
 		done += (size_t)count;
 	}
@@ -100,7 +100,7 @@ static int write_all(int connection, const void *bytes, size_t length)
 
 /* ---- commands ---- */
 
-static int read_unit(const struct request *request, const char *map, struct pr_reply *reply,
+static int execute_pr_in(const struct request *request, const char *map, struct pr_reply *reply,
 		     struct fault *fault)
 {
 	const uint8_t action = request->cdb[1] & 0x1f;
@@ -127,7 +127,7 @@ static int read_unit(const struct request *request, const char *map, struct pr_r
 	return 0;
 }
 
-static int change_unit(const struct request *request, const char *map, struct pr_reply *reply,
+static int execute_pr_out(const struct request *request, const char *map, struct pr_reply *reply,
 		       struct fault *fault)
 {
 	struct reservation_change change = { .map = map };
@@ -159,8 +159,8 @@ static void execute(const struct request *request, struct pr_reply *reply, FILE 
 		result = map_of_device(pathd_socket(), status.st_rdev, TIMEOUT_MS, map, &fault);
 	if (result == 0)
 		result = request->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT
-				 ? change_unit(request, map, reply, &fault)
-				 : read_unit(request, map, reply, &fault);
+				 ? execute_pr_out(request, map, reply, &fault)
+				 : execute_pr_in(request, map, reply, &fault);
 	if (result == 0)
 		return;
 	pr_reply_result(reply, result);
@@ -212,22 +212,22 @@ static int serve_one(int connection, FILE *errors)
 }
 
 /* Both sides send their feature flags. This helper supports no features. */
-static int greet(int connection)
+static int handshake(int connection)
 {
 	static const uint8_t none[4];
-	uint8_t wanted[4];
+	uint8_t requested[4];
 	int device = -1;
 	int result = write_all(connection, none, sizeof(none));
 
 	if (result == 0)
-		result = read_all(connection, wanted, sizeof(wanted), &device);
+		result = read_all(connection, requested, sizeof(requested), &device);
 	closep(&device);
-	return result == 0 && get_be32(wanted) != 0 ? -EPROTO : result;
+	return result == 0 && get_be32(requested) != 0 ? -EPROTO : result;
 }
 
 int pr_serve(int connection, FILE *errors)
 {
-	int result = greet(connection);
+	int result = handshake(connection);
 
 	while (result == 0)
 		result = serve_one(connection, errors);

@@ -52,8 +52,8 @@ static int error_code(const char *error, struct json_object *parameters)
 	return code > 0 && code < 4096 ? (int)-code : -EPROTO;
 }
 
-int pathd_ask(const char *socket, const char *method, struct json_object *parameters,
-	      int timeout_ms, struct json_object **answer, struct fault *fault)
+int pathd_call(const char *socket, const char *method, struct json_object *parameters,
+	      int timeout_ms, struct json_object **reply, struct fault *fault)
 {
 	cleanup(client_closep) struct client *client = NULL;
 	cleanup(json_putp) struct json_object *message = NULL;
@@ -76,7 +76,7 @@ int pathd_ask(const char *socket, const char *method, struct json_object *parame
 
 		return fault_set(fault, error_code(error, body), "%s", *reason ? reason : error);
 	}
-	*answer = json_object_get(body);
+	*reply = json_object_get(body);
 	return 0;
 }
 
@@ -85,26 +85,26 @@ static struct json_object *change_parameters(const struct reservation_change *ch
 	struct json_object *parameters = json_object_new_object();
 	char key[RESERVATION_KEY_TEXT_SIZE];
 
-	give_text(parameters, "action", change->action);
-	give_text(parameters, "map", change->map);
+	json_add_text(parameters, "action", change->action);
+	json_add_text(parameters, "map", change->map);
 	if (change->node)
-		give_number(parameters, "node", change->node);
+		json_add_number(parameters, "node", change->node);
 	if (change->key) {
 		reservation_key_format(change->key, key);
-		give_text(parameters, "key", key);
+		json_add_text(parameters, "key", key);
 	}
-	give_text(parameters, "type", change->type);
-	give_flag(parameters, "force", change->force);
+	json_add_text(parameters, "type", change->type);
+	json_add_flag(parameters, "force", change->force);
 	return parameters;
 }
 
-static int fault_of(struct json_object *answered, struct fault *fault)
+static int fault_of(struct json_object *reply_fault, struct fault *fault)
 {
-	const int64_t code = number_of(answered, "code");
-	const char *what = text_of(answered, "what");
+	const int64_t code = number_of(reply_fault, "code");
+	const char *what = text_of(reply_fault, "what");
 
 	return fault_set(fault, code > 0 && code < 4096 ? (int)-code : -EPROTO, "%s%s%s", what,
-			 *what ? ": " : "", text_of(answered, "reason"));
+			 *what ? ": " : "", text_of(reply_fault, "reason"));
 }
 
 /* Whether the keys were read. These errors only mean that this node has no valid key among them. */
@@ -118,7 +118,7 @@ static bool was_read(int result)
  * Ranks errors, so that a missing key or a LUN of another cluster does not hide a more serious
  * error on another LUN.
  */
-static unsigned int gravity_of(int result)
+static unsigned int severity_of(int result)
 {
 	if (result == 0)
 		return 0;
@@ -126,12 +126,12 @@ static unsigned int gravity_of(int result)
 }
 
 /* Appends the names of the maps after @first that failed with the same error. */
-static void name_others(struct json_object *answer, size_t first, struct fault *fault)
+static void append_other_maps(struct json_object *reply, size_t first, struct fault *fault)
 {
 	const char *before = "; the same with ";
 
-	for (size_t i = first + 1; i < length_of(answer, "results"); i++) {
-		struct json_object *result = element_of(answer, "results", i);
+	for (size_t i = first + 1; i < length_of(reply, "results"); i++) {
+		struct json_object *result = element_of(reply, "results", i);
 		struct json_object *failure = member_of(result, "fault");
 		const size_t length = strlen(fault->text);
 
@@ -146,21 +146,21 @@ static void name_others(struct json_object *answer, size_t first, struct fault *
 int reservation_change(const char *socket, const struct reservation_change *change, int timeout_ms,
 		       struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *answer = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	size_t count;
 	size_t first = 0;
 	int worst = 0;
 
-	if (pathd_ask(socket, "ChangeReservation", change_parameters(change), timeout_ms, &answer,
+	if (pathd_call(socket, "ChangeReservation", change_parameters(change), timeout_ms, &reply,
 		      fault) < 0)
 		return fault->code;
-	count = length_of(answer, "results");
+	count = length_of(reply, "results");
 	for (size_t i = 0; i < count; i++) {
-		struct json_object *result = element_of(answer, "results", i);
+		struct json_object *result = element_of(reply, "results", i);
 		struct fault failure = { 0 };
 
 		if (flag_of(result, "ok") ||
-		    gravity_of(fault_of(member_of(result, "fault"), &failure)) <= gravity_of(worst))
+		    severity_of(fault_of(member_of(result, "fault"), &failure)) <= severity_of(worst))
 			continue;
 		worst = failure.code;
 		first = i;
@@ -168,11 +168,11 @@ int reservation_change(const char *socket, const struct reservation_change *chan
 			*fault = failure;
 	}
 	if (worst < 0 && fault)
-		name_others(answer, first, fault);
+		append_other_maps(reply, first, fault);
 	if (worst < 0)
 		return worst;
-	if (member_of(answer, "fault"))
-		return fault_of(member_of(answer, "fault"), fault);
+	if (member_of(reply, "fault"))
+		return fault_of(member_of(reply, "fault"), fault);
 	if (count == 0)
 		return fault_set(fault, -ENOENT, "no map is protected by reservations");
 	return 0;
@@ -182,17 +182,17 @@ int reservation_read(const char *socket, const char *map, int timeout_ms,
 		     struct json_object **reservation, struct fault *fault)
 {
 	const struct reservation_change verify = { .action = "verify", .map = map };
-	cleanup(json_putp) struct json_object *answer = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	struct json_object *parameters;
 	struct json_object *first;
 
 	if (!was_read(reservation_change(socket, &verify, timeout_ms, fault)))
 		return fault->code;
 	parameters = json_object_new_object();
-	give_text(parameters, "map", map);
-	if (pathd_ask(socket, "ListReservations", parameters, timeout_ms, &answer, fault) < 0)
+	json_add_text(parameters, "map", map);
+	if (pathd_call(socket, "ListReservations", parameters, timeout_ms, &reply, fault) < 0)
 		return fault->code;
-	first = element_of(answer, "reservations", 0);
+	first = element_of(reply, "reservations", 0);
 	/*
 	 * These members are absent or empty if the LUN was not read, which differs from type
 	 * "none".
@@ -205,20 +205,20 @@ int reservation_read(const char *socket, const char *map, int timeout_ms,
 
 int own_key(const char *socket, int timeout_ms, uint64_t *key, struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *answer = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 
-	if (pathd_ask(socket, "GetNode", NULL, timeout_ms, &answer, fault) < 0)
+	if (pathd_call(socket, "GetNode", NULL, timeout_ms, &reply, fault) < 0)
 		return fault->code;
-	if (!*text_of(answer, "key"))
+	if (!*text_of(reply, "key"))
 		return fault_set(fault, -ENOKEY,
 				 "this node has no key: `pathctl node` sets its "
 				 "ids");
-	return reservation_key_parse(text_of(answer, "key"), key, fault);
+	return reservation_key_parse(text_of(reply, "key"), key, fault);
 }
 
 int map_of_device(const char *socket, dev_t device, int timeout_ms, char *name, struct fault *fault)
 {
-	cleanup(json_putp) struct json_object *answer = NULL;
+	cleanup(json_putp) struct json_object *reply = NULL;
 	char link[64];
 	char target[256];
 	const char *kernel_name;
@@ -231,10 +231,10 @@ int map_of_device(const char *socket, dev_t device, int timeout_ms, char *name, 
 				 minor(device));
 	target[length] = '\0';
 	kernel_name = basename(target);
-	if (pathd_ask(socket, "ListMaps", NULL, timeout_ms, &answer, fault) < 0)
+	if (pathd_call(socket, "ListMaps", NULL, timeout_ms, &reply, fault) < 0)
 		return fault->code;
-	for (size_t i = 0; i < length_of(answer, "maps"); i++) {
-		struct json_object *map = element_of(answer, "maps", i);
+	for (size_t i = 0; i < length_of(reply, "maps"); i++) {
+		struct json_object *map = element_of(reply, "maps", i);
 
 		if (strcmp(text_of(map, "device"), kernel_name) == 0) {
 			snprintf(name, MAP_NAME_SIZE, "%s", text_of(map, "name"));

@@ -27,8 +27,8 @@ const char *pathd_socket(void);
  * Returns 0 and sets *reply, which the caller releases with json_object_put(). Otherwise returns a
  * negative errno in @fault, from the daemon's reply or from the connection.
  */
-int pathd_ask(const char *socket, const char *method, struct json_object *parameters,
-	      int timeout_ms, struct json_object **answer, struct fault *fault);
+int pathd_call(const char *socket, const char *method, struct json_object *parameters,
+	      int timeout_ms, struct json_object **reply, struct fault *fault);
 
 struct reservation_change {
 	const char *action; /* an action of ChangeReservation */

@@ -133,15 +133,15 @@ static enum conflict_peer look_for(const char *root, const struct trace *trace, 
 		*pid = *pid > 0 ? *pid : 0;
 		return CONFLICT_RUNS;
 	}
-	return socket_listens(root, trace->socket) ? CONFLICT_WAITS : CONFLICT_ABSENT;
+	return socket_listens(root, trace->socket) ? CONFLICT_ACTIVATABLE : CONFLICT_ABSENT;
 }
 
-void conflict_look(const char *root, struct conflict *out)
+void conflict_detect(const char *root, struct conflict *out)
 {
 	out->replaced = is_replaced(root);
 	out->multipathd = look_for(root, &multipathd, out->replaced, &out->multipathd_pid);
 	out->iscsid = look_for(root, &iscsid, false, &out->iscsid_pid);
-	multipath_conf_spares(root, &out->spares_iscsi, &out->spares_all);
+	multipath_conf_spares(root, &out->blacklists_iscsi, &out->blacklists_all);
 }
 
 int conflict_refuse(const struct conflict *conflict, bool beside, struct fault *fault)
@@ -160,10 +160,10 @@ const char *conflict_warning(const struct conflict *conflict, bool beside, bool 
 {
 	if (conflict->multipathd == CONFLICT_ABSENT || !beside)
 		return NULL;
-	if (!conflict->spares_iscsi)
+	if (!conflict->blacklists_iscsi)
 		return "multipathd may take the same disks: put `protocol \"scsi:iscsi\"` into the "
 		       "section blacklist of /etc/multipath.conf";
-	if (all_transports && !conflict->spares_all)
+	if (all_transports && !conflict->blacklists_all)
 		return "multipathd may take the same disks of other transports than iSCSI: name "
 		       "none of them by include in the section [claim] of pathd.conf";
 	return NULL;
@@ -188,12 +188,12 @@ static bool is_harmless(const char *root)
 	return access(path, F_OK) == 0;
 }
 
-void conflict_neighbours(const char *root, bool beside, struct fault found[CONFLICT_NEIGHBOURS])
+void conflict_check_services(const char *root, bool beside, struct fault found[CONFLICT_SERVICES])
 {
 	struct conflict conflict;
 
-	memset(found, 0, CONFLICT_NEIGHBOURS * sizeof(found[0]));
-	conflict_look(root, &conflict);
+	memset(found, 0, CONFLICT_SERVICES * sizeof(found[0]));
+	conflict_detect(root, &conflict);
 	conflict_refuse(&conflict, beside, &found[0]);
 	if (is_started(root, "open-iscsi.service") && !is_harmless(root))
 		fault_set(&found[1], -EBUSY,

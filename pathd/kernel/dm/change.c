@@ -9,10 +9,10 @@
 /*
  * Find the group of @have that has the same paths as @group of @want. Returns false if none does.
  */
-static bool counterpart(const struct dm_table *want, uint32_t group, const struct dm_table *have,
+static bool find_matching_group(const struct dm_table *want, uint32_t group, const struct dm_table *have,
 			uint32_t *out)
 {
-	const struct dm_table_path *there = NULL;
+	const struct dm_table_path *match = NULL;
 	size_t wanted = 0, had = 0;
 
 	for (size_t i = 0; i < want->path_count; i++) {
@@ -22,15 +22,15 @@ static bool counterpart(const struct dm_table *want, uint32_t group, const struc
 			continue;
 		wanted++;
 		path = dm_table_find(have, path->device);
-		if (!path || (there && path->group != there->group))
+		if (!path || (match && path->group != match->group))
 			return false;
-		there = path;
+		match = path;
 	}
-	if (!there)
+	if (!match)
 		return false;
 	for (size_t i = 0; i < have->path_count; i++)
-		had += have->paths[i].group == there->group;
-	*out = there->group;
+		had += have->paths[i].group == match->group;
+	*out = match->group;
 	return wanted == had;
 }
 
@@ -42,19 +42,19 @@ static bool counterpart(const struct dm_table *want, uint32_t group, const struc
 static bool same_groups(const struct dm_table *want, const struct dm_table *have)
 {
 	const uint32_t best = dm_table_best_group(want);
-	uint32_t there, last = 0;
+	uint32_t match, last = 0;
 	bool any = false;
 
 	if (want->path_count != have->path_count || want->group_count != have->group_count)
 		return false;
 	for (uint32_t group = 0; group < want->group_count; group++) {
-		if (!counterpart(want, group, have, &there))
+		if (!find_matching_group(want, group, have, &match))
 			return false;
 		if (group == best)
 			continue;
-		if (any && there < last)
+		if (any && match < last)
 			return false;
-		last = there;
+		last = match;
 		any = true;
 	}
 	return true;
@@ -80,9 +80,9 @@ static void add_paths(struct dm_change *change, const struct dm_table *want,
 {
 	for (size_t i = 0; i < want->path_count; i++) {
 		const struct dm_table_path *path = &want->paths[i];
-		const struct dm_table_path *there = dm_table_find(have, path->device);
+		const struct dm_table_path *match = dm_table_find(have, path->device);
 
-		if (there && path->active == active && there->active != active)
+		if (match && path->active == active && match->active != active)
 			add(change, active ? DM_MESSAGE_REINSTATE : DM_MESSAGE_FAIL, path->device, 0);
 	}
 }
@@ -91,13 +91,13 @@ static void add_switch(struct dm_change *change, const struct dm_table *want,
 		       const struct dm_table *have)
 {
 	const uint32_t best = dm_table_best_group(want);
-	uint32_t there;
+	uint32_t match;
 
 	for (size_t i = 0; i < want->path_count; i++) {
 		if (!want->paths[i].active)
 			continue;
-		if (counterpart(want, best, have, &there) && there != have->current)
-			add(change, DM_MESSAGE_SWITCH, 0, there + 1);
+		if (find_matching_group(want, best, have, &match) && match != have->current)
+			add(change, DM_MESSAGE_SWITCH, 0, match + 1);
 		return;
 	}
 }
@@ -136,7 +136,7 @@ void dm_change_after_load(const struct dm_table *want, struct dm_change *change)
 			add(change, DM_MESSAGE_FAIL, want->paths[i].device, 0);
 }
 
-void dm_change_note(struct dm_table *have, const struct dm_message *message)
+void dm_table_apply_message(struct dm_table *have, const struct dm_message *message)
 {
 	struct dm_table_path *path;
 

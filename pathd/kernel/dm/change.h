@@ -57,7 +57,7 @@ void dm_change_find(const struct dm_table *want, const struct dm_table *have,
 void dm_change_after_load(const struct dm_table *want, struct dm_change *change);
 
 /** Update @have as if the kernel had executed @message. */
-void dm_change_note(struct dm_table *have, const struct dm_message *message);
+void dm_table_apply_message(struct dm_table *have, const struct dm_message *message);
 
 /** Format @message for DM_TARGET_MSG. @text must hold DM_MESSAGE_TEXT_MAX bytes. */
 void dm_message_format(const struct dm_message *message, char *text);

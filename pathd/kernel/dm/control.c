@@ -69,22 +69,22 @@ static dev_t device_of(uint64_t number)
 	return makedev((number >> 8) & 0xfff, (number & 0xff) | ((number >> 12) & 0xfff00));
 }
 
-static void read_header(const struct dm_ioctl *answer, struct device *out)
+static void read_header(const struct dm_ioctl *reply, struct device *out)
 {
 	*out = (struct device){
 		.exists = true,
-		.suspended = answer->flags & DM_SUSPEND_FLAG,
-		.read_only = answer->flags & DM_READONLY_FLAG,
-		.deferred_remove = answer->flags & DM_DEFERRED_REMOVE,
-		.device = device_of(answer->dev),
-		.event_nr = answer->event_nr,
-		.open_count = answer->open_count > 0 ? (uint32_t)answer->open_count : 0,
+		.suspended = reply->flags & DM_SUSPEND_FLAG,
+		.read_only = reply->flags & DM_READONLY_FLAG,
+		.deferred_remove = reply->flags & DM_DEFERRED_REMOVE,
+		.device = device_of(reply->dev),
+		.event_nr = reply->event_nr,
+		.open_count = reply->open_count > 0 ? (uint32_t)reply->open_count : 0,
 	};
-	snprintf(out->name, sizeof(out->name), "%s", answer->name);
-	snprintf(out->uuid, sizeof(out->uuid), "%s", answer->uuid);
+	snprintf(out->name, sizeof(out->name), "%s", reply->name);
+	snprintf(out->uuid, sizeof(out->uuid), "%s", reply->uuid);
 }
 
-static int ask(int fd, unsigned long command, struct dm_ioctl *request, struct device *out,
+static int query_device(int fd, unsigned long command, struct dm_ioctl *request, struct device *out,
 	       struct fault *fault)
 {
 	*out = (struct device){ 0 };
@@ -97,7 +97,7 @@ static int ask(int fd, unsigned long command, struct dm_ioctl *request, struct d
 	return 0;
 }
 
-int dm_control_look(int fd, const char *uuid, const char *name, struct device *out,
+int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
 		    struct fault *fault)
 {
 	struct dm_ioctl request;
@@ -105,17 +105,17 @@ int dm_control_look(int fd, const char *uuid, const char *name, struct device *o
 	dm_control_prepare(&request, sizeof(request), uuid);
 	if (!uuid)
 		snprintf(request.name, sizeof(request.name), "%s", name);
-	return ask(fd, DM_DEV_STATUS, &request, out, fault);
+	return query_device(fd, DM_DEV_STATUS, &request, out, fault);
 }
 
 static void read_target(const char *buffer, size_t size, struct dm_control_target *target)
 {
-	const struct dm_ioctl *answer = (const struct dm_ioctl *)buffer;
-	const size_t at = answer->data_start;
+	const struct dm_ioctl *reply = (const struct dm_ioctl *)buffer;
+	const size_t at = reply->data_start;
 	struct dm_target_spec spec;
 
 	target->is_multipath = false;
-	if (answer->target_count != 1 || at + sizeof(spec) >= size)
+	if (reply->target_count != 1 || at + sizeof(spec) >= size)
 		return;
 	memcpy(&spec, buffer + at, sizeof(spec));
 	target->is_multipath = strncmp(spec.target_type, "multipath", DM_MAX_TYPE_NAME) == 0;
@@ -142,7 +142,7 @@ int dm_control_target(int fd, const char *uuid, bool table, struct device *out,
 	 * I/O.
 	 */
 	request->flags = (table ? DM_STATUS_TABLE_FLAG : 0) | DM_NOFLUSH_FLAG;
-	result = ask(fd, DM_TABLE_STATUS, request, out, fault);
+	result = query_device(fd, DM_TABLE_STATUS, request, out, fault);
 	if (result == 0 && out->exists && !(request->flags & DM_BUFFER_FULL_FLAG))
 		read_target(buffer, size, target);
 	return result;
@@ -197,14 +197,14 @@ bool dm_control_list_next(struct dm_control_list *list, struct dm_control_device
 		return false;
 	out->device = device_of(entry.dev);
 	out->uuid = "";
-	out->uuid_told = false;
+	out->uuid_reported = false;
 	out->event_nr = 0;
 	at = (name_at + strlen(out->name) + 1 + 7) & ~(size_t)7;
 	if (at + sizeof(numbers) > list->size)
 		return true;
 	memcpy(numbers, list->buffer + at, sizeof(numbers));
 	out->event_nr = numbers[0];
-	out->uuid_told = numbers[1] != 0;
+	out->uuid_reported = numbers[1] != 0;
 	if (numbers[1] & DM_NAME_LIST_FLAG_HAS_UUID) {
 		const char *uuid = text_at(list, at + sizeof(numbers));
 

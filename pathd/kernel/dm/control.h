@@ -61,7 +61,7 @@ struct device {
  * Returns 0, or the negative errno recorded in @fault. If there is no such device, the function
  * returns 0 with ->exists false.
  */
-int dm_control_look(int fd, const char *uuid, const char *name, struct device *out,
+int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
 		    struct fault *fault);
 
 /** The multipath target of a device. */
@@ -90,7 +90,7 @@ struct dm_control_device {
 	uint32_t event_nr;
 	const char *name;
 	const char *uuid; /* "" if it has none or none was reported */
-	bool uuid_told;   /* false with kernels before 5.13 */
+	bool uuid_reported;   /* false with kernels before 5.13 */
 };
 
 int dm_control_list(int fd, struct dm_control_list *out, struct fault *fault);

@@ -16,7 +16,7 @@
 /* ---- device nodes without udev ---- */
 
 /* Discard libdevmapper's messages, which it would print. The callers report errors themselves. */
-__attribute__((format(printf, 5, 6))) static void say_nothing(int level, const char *file,
+__attribute__((format(printf, 5, 6))) static void discard_log(int level, const char *file,
 							      int line, int number,
 							      const char *format, ...)
 {
@@ -24,7 +24,7 @@ __attribute__((format(printf, 5, 6))) static void say_nothing(int level, const c
 
 void device_start(void)
 {
-	dm_log_with_errno_init(say_nothing);
+	dm_log_with_errno_init(discard_log);
 	dm_udev_set_sync_support(0);
 	/* Pass names to the kernel unmodified. */
 	dm_set_name_mangling_mode(DM_STRING_MANGLING_NONE);
@@ -145,14 +145,14 @@ int device_resume(int control_fd, const char *uuid, struct fault *fault)
 }
 
 /* Discard a table that was loaded but not activated, and resume the device if it is suspended. */
-static void drop_loaded(int control_fd, const char *uuid)
+static void clear_inactive_table(int control_fd, const char *uuid)
 {
 	struct dm_ioctl request;
 	struct device device;
 
 	dm_control_prepare(&request, sizeof(request), uuid);
 	dm_control_run(control_fd, DM_TABLE_CLEAR, &request);
-	if (dm_control_look(control_fd, uuid, NULL, &device, NULL) == 0 && device.suspended)
+	if (dm_control_status(control_fd, uuid, NULL, &device, NULL) == 0 && device.suspended)
 		resume(control_fd, uuid, false, UDEV_RELOAD);
 }
 
@@ -162,13 +162,13 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 	int result = load(control_fd, uuid, table, check);
 
 	if (result == -ESTALE)
-		drop_loaded(control_fd, uuid);
+		clear_inactive_table(control_fd, uuid);
 	if (result < 0)
 		return fault_set(fault, result, "cannot load a table: %s", strerror(-result));
 	result = resume(control_fd, uuid, flush, flush ? 0 : UDEV_RELOAD);
 	if (result == 0)
 		return 0;
-	drop_loaded(control_fd, uuid);
+	clear_inactive_table(control_fd, uuid);
 	return fault_set(fault, result, "cannot put a table into use: %s", strerror(-result));
 }
 
@@ -198,7 +198,7 @@ int device_remove(int control_fd, const char *uuid, bool deferred, struct fault 
 	int result;
 
 	/* Get the name first; it is needed to remove the node. */
-	if (dm_control_look(control_fd, uuid, NULL, &device, fault) < 0)
+	if (dm_control_status(control_fd, uuid, NULL, &device, fault) < 0)
 		return fault->code;
 	if (!device.exists)
 		return 0;

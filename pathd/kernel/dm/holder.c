@@ -24,7 +24,7 @@ static void dir_closep(DIR **dir)
 		closedir(*dir);
 }
 
-static DIR *open_folder(int at, const char *path)
+static DIR *open_directory(int at, const char *path)
 {
 	cleanup(closep) int fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
@@ -36,7 +36,7 @@ static DIR *open_folder(int at, const char *path)
 
 static bool first_holder(int at, char name[NAME_MAX + 1])
 {
-	cleanup(dir_closep) DIR *dir = open_folder(at, "holders");
+	cleanup(dir_closep) DIR *dir = open_directory(at, "holders");
 	const struct dirent *entry;
 
 	while (dir && (entry = readdir(dir))) {
@@ -49,7 +49,7 @@ static bool first_holder(int at, char name[NAME_MAX + 1])
 }
 
 /* Read dm/@attribute of @holder from sysfs. Returns false if it is not a device-mapper device. */
-static bool read_of_map(const char *holder, const char *attribute, char text[MAP_TEXT_SIZE])
+static bool read_dm_attribute(const char *holder, const char *attribute, char text[MAP_TEXT_SIZE])
 {
 	char path[PATH_MAX];
 
@@ -61,13 +61,13 @@ static bool read_of_map(const char *holder, const char *attribute, char text[MAP
  * Describe the holder in @text. The hint for LVM includes --devices, because LVM otherwise hides a
  * volume group whose LUN has several disks and no map.
  */
-static void name_holder(const char *name, const char *holder, char *text, size_t size)
+static void describe_holder(const char *name, const char *holder, char *text, size_t size)
 {
 	char map[MAP_TEXT_SIZE], uuid[MAP_TEXT_SIZE];
 
-	if (!read_of_map(holder, "name", map))
+	if (!read_dm_attribute(holder, "name", map))
 		snprintf(text, size, "%s is used by %s", name, holder);
-	else if (strncmp(name, "dm-", 3) != 0 && read_of_map(holder, "uuid", uuid) && strncmp(uuid, "LVM-", 4) == 0)
+	else if (strncmp(name, "dm-", 3) != 0 && read_dm_attribute(holder, "uuid", uuid) && strncmp(uuid, "LVM-", 4) == 0)
 		snprintf(text, size, "%s is used by %s (%s), which `vgchange -an --devices /dev/%s` ends", name,
 			 holder, map, name);
 	else
@@ -80,7 +80,7 @@ static bool is_held(int at, const char *name, dev_t device, char *text, size_t s
 	char holder[NAME_MAX + 1], more[300];
 
 	if (first_holder(at, holder)) {
-		name_holder(name, holder, text, size);
+		describe_holder(name, holder, text, size);
 		return true;
 	}
 	if (!mounted_find(device, more, sizeof(more)))
@@ -92,7 +92,7 @@ static bool is_held(int at, const char *name, dev_t device, char *text, size_t s
 /* Each partition is a subdirectory of the disk in sysfs, named after the disk plus a number. */
 static bool is_partition_held(int at, const char *disk, char *text, size_t size)
 {
-	cleanup(dir_closep) DIR *dir = open_folder(at, ".");
+	cleanup(dir_closep) DIR *dir = open_directory(at, ".");
 	const struct dirent *entry;
 	unsigned int upper, lower;
 	char numbers[32];
@@ -117,16 +117,16 @@ static bool is_partition_held(int at, const char *disk, char *text, size_t size)
  */
 static int open_device(dev_t device, char name[NAME_MAX + 1])
 {
-	char folder[64], place[PATH_MAX];
+	char directory[64], link_target[PATH_MAX];
 	ssize_t length;
 
-	snprintf(folder, sizeof(folder), "/sys/dev/block/%u:%u", major(device), minor(device));
-	length = readlink(folder, place, sizeof(place) - 1);
+	snprintf(directory, sizeof(directory), "/sys/dev/block/%u:%u", major(device), minor(device));
+	length = readlink(directory, link_target, sizeof(link_target) - 1);
 	if (length <= 0)
 		return -1;
-	place[length] = '\0';
-	snprintf(name, NAME_MAX + 1, "%s", strrchr(place, '/') + 1);
-	return open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	link_target[length] = '\0';
+	snprintf(name, NAME_MAX + 1, "%s", strrchr(link_target, '/') + 1);
+	return open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
 }
 
 bool holder_find(dev_t device, char *text, size_t size)
@@ -145,7 +145,7 @@ bool holder_find(dev_t device, char *text, size_t size)
  * The kernel rejects the open with EBUSY before it accesses the disk. Skip disks that are not
  * running, because an unresponsive disk would reveal nothing more.
  */
-bool holder_keeps_out(dev_t device, char *text, size_t size)
+bool holder_is_exclusive(dev_t device, char *text, size_t size)
 {
 	char name[NAME_MAX + 1], node[NAME_MAX + 8], state[32];
 	cleanup(closep) int at = open_device(device, name);
@@ -170,7 +170,7 @@ bool holder_is_gone(dev_t device)
 	return access(path, F_OK) < 0 && errno == ENOENT;
 }
 
-bool holder_is_other(dev_t device, uint64_t sequence)
+bool holder_is_other_disk(dev_t device, uint64_t sequence)
 {
 	char path[64], line[32];
 
@@ -193,7 +193,7 @@ static const char *next_map(DIR *holders, char uuid[MAP_TEXT_SIZE])
 	const struct dirent *entry;
 
 	while (holders && (entry = readdir(holders)))
-		if (entry->d_name[0] != '.' && read_of_map(entry->d_name, "uuid", uuid))
+		if (entry->d_name[0] != '.' && read_dm_attribute(entry->d_name, "uuid", uuid))
 			return entry->d_name;
 	return NULL;
 }
@@ -207,7 +207,7 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
 		visit(owner, uuid);
 }
 
-bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
+bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner, char *text,
 		     size_t size)
 {
 	cleanup(dir_closep) DIR *holders = open_holders(device);
@@ -217,10 +217,10 @@ bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), 
 
 	do
 		holder = next_map(holders, uuid);
-	while (holder && !fits(owner, uuid));
+	while (holder && !matches(owner, uuid));
 	if (holder)
 		at = open_device(device, name);
 	if (at >= 0)
-		name_holder(name, holder, text, size);
+		describe_holder(name, holder, text, size);
 	return at >= 0;
 }

@@ -22,7 +22,7 @@ bool holder_find(dev_t device, char *text, size_t size);
  * This detects users that holder_find() cannot see, such as a mount in another mount namespace. May
  * block on the disk.
  */
-bool holder_keeps_out(dev_t device, char *text, size_t size);
+bool holder_is_exclusive(dev_t device, char *text, size_t size);
 
 /** holder_is_gone - return true if no block device has this device number. */
 bool holder_is_gone(dev_t device);
@@ -32,7 +32,7 @@ bool holder_is_gone(dev_t device);
  * @sequence: diskseq of the intended disk (in sysfs since Linux 5.15); if it is 0 (unknown), the
  *   function returns false
  */
-bool holder_is_other(dev_t device, uint64_t sequence);
+bool holder_is_other_disk(dev_t device, uint64_t sequence);
 
 /**
  * holder_visit_maps - call @visit with the UUID of each device-mapper device that holds @device.
@@ -45,5 +45,5 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
  * holder_find_map - find the first device-mapper holder of @device whose UUID @matches accepts.
  * @text: as in holder_find(); unchanged if no holder matches
  */
-bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner, char *text,
+bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner, char *text,
 		     size_t size);

@@ -23,7 +23,7 @@ struct job *dm_job_new(enum job_kind kind, int control_fd)
 	job->kind = kind;
 	job->control_fd = control_fd;
 	job->pool.run = dm_job_run;
-	job->pool.lane = POOL_LANE_ANY;
+	job->pool.lane = POOL_QUEUE_ANY;
 	list_init(&job->pool.node);
 	return job;
 }
@@ -74,13 +74,13 @@ static int read_map(struct job *job)
 
 /* ---- applying the desired table ---- */
 
-static bool names(const struct dm_table *table, dev_t device)
+static bool table_has_device(const struct dm_table *table, dev_t device)
 {
 	return table && dm_table_find(table, device);
 }
 
 /* Keep only the first @count paths, and renumber the groups to drop those that became empty. */
-static void shorten(struct dm_table *table, size_t count)
+static void truncate_table(struct dm_table *table, size_t count)
 {
 	if (count == table->path_count)
 		return;
@@ -100,19 +100,19 @@ static void shorten(struct dm_table *table, size_t count)
 /*
  * Omit unverified paths: they may reach another LUN, and the kernel activates all paths on a load.
  */
-static void leave_out_unproven(struct dm_table *table)
+static void skip_unverified_paths(struct dm_table *table)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < table->path_count; i++)
-		if (!table->paths[i].unproven)
+		if (!table->paths[i].unverified)
 			table->paths[kept++] = table->paths[i];
-	shorten(table, kept);
+	truncate_table(table, kept);
 }
 
 static bool is_held(const struct dm_table_path *path, char *why, size_t size)
 {
-	return holder_find(path->device, why, size) || holder_keeps_out(path->device, why, size);
+	return holder_find(path->device, why, size) || holder_is_exclusive(path->device, why, size);
 }
 
 static bool is_gone(const struct dm_table_path *path, char *why, size_t size)
@@ -122,18 +122,18 @@ static bool is_gone(const struct dm_table_path *path, char *why, size_t size)
 }
 
 /* The intended disk was removed, and another disk has reused its device number. */
-static bool is_other(const struct dm_table_path *path, char *why, size_t size)
+static bool is_other_disk(const struct dm_table_path *path, char *why, size_t size)
 {
 	snprintf(why, size, "%u:%u is another disk now", major(path->device), minor(path->device));
-	return holder_is_other(path->device, path->sequence);
+	return holder_is_other_disk(path->device, path->sequence);
 }
 
 /*
  * Remove the paths for which @should_skip returns true from the requested table. Paths that are in
  * @present (the map's current table, or NULL) are always kept. Returns true if any was removed.
  */
-static bool leave_out(struct job *job, const struct dm_table *present,
-		      bool (*goes)(const struct dm_table_path *path, char *why, size_t size))
+static bool skip_paths(struct job *job, const struct dm_table *present,
+		      bool (*should_skip)(const struct dm_table_path *path, char *why, size_t size))
 {
 	struct dm_table *table = job->request.table;
 	const size_t count = table->path_count;
@@ -142,17 +142,17 @@ static bool leave_out(struct job *job, const struct dm_table *present,
 
 	for (size_t i = 0; i < count; i++) {
 		const struct dm_table_path path = table->paths[i];
-		const bool had = names(present, path.device);
+		const bool had = table_has_device(present, path.device);
 
-		if (!had && goes(&path, why, sizeof(why))) {
-			job->result.left_out++;
+		if (!had && should_skip(&path, why, sizeof(why))) {
+			job->result.skipped_count++;
 			if (kept == i)
 				fault_set(&job->result.trouble, -EBUSY, "%s", why);
 			continue;
 		}
 		table->paths[kept++] = path;
 	}
-	shorten(table, kept);
+	truncate_table(table, kept);
 	return kept < count;
 }
 
@@ -161,7 +161,7 @@ static int name_is_free(struct job *job)
 	struct job_result *result = &job->result;
 	struct device other;
 
-	if (dm_control_look(job->control_fd, NULL, job->request.name, &other, &result->fault) < 0)
+	if (dm_control_status(job->control_fd, NULL, job->request.name, &other, &result->fault) < 0)
 		return result->fault.code;
 	if (!other.exists || strcmp(other.uuid, job->request.uuid) == 0)
 		return 0;
@@ -170,12 +170,12 @@ static int name_is_free(struct job *job)
 			 job->request.name, minor(other.device), other.uuid);
 }
 
-static bool fits(void *owner)
+static bool verify_disks(void *owner)
 {
-	return !leave_out(owner, NULL, is_other);
+	return !skip_paths(owner, NULL, is_other_disk);
 }
 
-static int tell_no_path(struct job *job)
+static int no_usable_path_error(struct job *job)
 {
 	struct job_result *result = &job->result;
 
@@ -186,7 +186,7 @@ static int tell_no_path(struct job *job)
 
 static int load_once(struct job *job, const struct dm_table *present)
 {
-	const struct device_check check = { fits, job };
+	const struct device_check check = { verify_disks, job };
 	struct job_result *result = &job->result;
 	const struct dm_table *table = job->request.table;
 	const size_t count = table->path_count;
@@ -201,7 +201,7 @@ static int load_once(struct job *job, const struct dm_table *present)
 			    &result->fault);
 	/* The check removed the disks that had been replaced from the table. Retry without them. */
 	if (table->path_count < count)
-		return table->path_count > 0 ? load_once(job, present) : tell_no_path(job);
+		return table->path_count > 0 ? load_once(job, present) : no_usable_path_error(job);
 	if (result->fault.code < 0)
 		return result->fault.code;
 	result->created = !result->device.exists;
@@ -212,7 +212,7 @@ static int load_once(struct job *job, const struct dm_table *present)
 
 static bool is_map(void *owner, const char *uuid)
 {
-	return dm_map_identity(uuid) != NULL;
+	return dm_uuid_wwid(uuid) != NULL;
 }
 
 /*
@@ -220,7 +220,7 @@ static bool is_map(void *owner, const char *uuid)
  * pre-existing map that pathd could adopt has a different WWID for it than pathd uses. Once pathd
  * has adopted the sessions, the disks of that map show that it is the same LUN.
  */
-static const char *remedy(dev_t device)
+static const char *second_user_hint(dev_t device)
 {
 	char why[256];
 
@@ -229,13 +229,13 @@ static const char *remedy(dev_t device)
 		       : "allow-second-user = yes in [map] ends this check";
 }
 
-static int refuse_second_user(struct job *job, const char *who, const char *how, const char *remedy)
+static int refuse_second_user(struct job *job, const char *user, const char *detail, const char *second_user_hint)
 {
 	return fault_set(&job->result.fault, -EBUSY, "map %s is not made: %s%s (%s)",
-			 job->request.name, who, how, remedy);
+			 job->request.name, user, detail, second_user_hint);
 }
 
-static bool is_stranger(void *owner, const char *uuid)
+static bool is_foreign_holder(void *owner, const char *uuid)
 {
 	return !is_map(owner, uuid);
 }
@@ -245,13 +245,13 @@ static bool is_stranger(void *owner, const char *uuid)
  * The kernel rejects a disk that is in use, but not if LVM or LUKS uses the whole disk, because it
  * treats all device-mapper devices as a single holder.
  */
-static bool meets_stranger(const struct dm_table *table, const struct dm_table *present)
+static bool new_path_has_foreign_holder(const struct dm_table *table, const struct dm_table *present)
 {
 	char why[256];
 
 	for (size_t i = 0; i < table->path_count; i++)
-		if (!names(present, table->paths[i].device) &&
-		    holder_find_map(table->paths[i].device, is_stranger, NULL, why, sizeof(why)))
+		if (!table_has_device(present, table->paths[i].device) &&
+		    holder_find_map(table->paths[i].device, is_foreign_holder, NULL, why, sizeof(why)))
 			return true;
 	return false;
 }
@@ -262,12 +262,12 @@ static bool meets_stranger(const struct dm_table *table, const struct dm_table *
  * Returns 1 if a disk was skipped, 0 if none was, or a negative errno if the map must not be
  * created.
  */
-static int leave_out_held(struct job *job, const struct dm_table *present)
+static int skip_held_paths(struct job *job, const struct dm_table *present)
 {
 	struct job_result *result = &job->result;
-	const bool some_gone = leave_out(job, present, is_gone);
+	const bool some_gone = skip_paths(job, present, is_gone);
 
-	if (!leave_out(job, present, is_held))
+	if (!skip_paths(job, present, is_held))
 		return some_gone;
 	if (!result->device.exists && !job->request.shared)
 		return refuse_second_user(job, result->trouble.text, "",
@@ -284,8 +284,8 @@ static bool is_used(const struct job *job, dev_t device, char *why, size_t size)
 {
 	return !holder_is_gone(device) &&
 	       (holder_find(device, why, size) ||
-		((job->kind == JOB_APPLY || job->request.suspects) &&
-		 holder_keeps_out(device, why, size)));
+		((job->kind == JOB_APPLY || job->request.had_other_user) &&
+		 holder_is_exclusive(device, why, size)));
 }
 
 /*
@@ -293,7 +293,7 @@ static bool is_used(const struct job *job, dev_t device, char *why, size_t size)
  * is not in the table, nor LVM or LUKS on a disk that is. Such a user prevents the creation of a
  * map. An existing map keeps working, because it already has users of its own.
  */
-static int look_at_others(struct job *job, const struct dm_table *present)
+static int find_other_users(struct job *job, const struct dm_table *present)
 {
 	struct job_result *result = &job->result;
 	char why[256];
@@ -301,17 +301,17 @@ static int look_at_others(struct job *job, const struct dm_table *present)
 	for (size_t i = 0; i < job->request.other_count; i++) {
 		const dev_t device = job->request.others[i];
 
-		if (names(present, device) || !is_used(job, device, why, sizeof(why)))
+		if (table_has_device(present, device) || !is_used(job, device, why, sizeof(why)))
 			continue;
 		if (!result->device.exists)
 			return refuse_second_user(job, why, ", and shows the same unit",
-						  remedy(device));
+						  second_user_hint(device));
 		fault_set(&result->shared, -EBUSY, "%s", why);
 	}
 	for (size_t i = 0; present && !job->request.shared && i < present->path_count; i++)
-		if (holder_find_map(present->paths[i].device, is_stranger, NULL, why, sizeof(why)))
+		if (holder_find_map(present->paths[i].device, is_foreign_holder, NULL, why, sizeof(why)))
 			fault_set(&result->shared, -EBUSY, "%s", why);
-	result->looked = true;
+	result->shared_valid = true;
 	return 0;
 }
 
@@ -324,8 +324,8 @@ static void run_status(struct job *job)
 		return;
 	if (job->request.with_stats)
 		read_stats(result);
-	if (job->request.with_others)
-		look_at_others(job, result->table);
+	if (job->request.check_other_users)
+		find_other_users(job, result->table);
 }
 
 /* @present is the kernel's current table, or NULL. */
@@ -336,13 +336,13 @@ static int load(struct job *job, const struct dm_table *present)
 	struct dm_change change;
 	size_t wanted;
 
-	if (look_at_others(job, present) < 0)
+	if (find_other_users(job, present) < 0)
 		return result->fault.code;
-	leave_out_unproven(table);
+	skip_unverified_paths(table);
 	wanted = table->path_count;
 	if (present)
-		leave_out(job, NULL, is_other);
-	if ((job->request.cautious || meets_stranger(table, present)) && leave_out_held(job, present) < 0)
+		skip_paths(job, NULL, is_other_disk);
+	if ((job->request.skip_held_first || new_path_has_foreign_holder(table, present)) && skip_held_paths(job, present) < 0)
 		return result->fault.code;
 	/* Without the skipped paths, the table may equal the current one. */
 	dm_change_find(table, present, &change);
@@ -351,11 +351,11 @@ static int load(struct job *job, const struct dm_table *present)
 	if (table->path_count > 0 || wanted == 0) {
 		if (load_once(job, present) == 0)
 			return 0;
-		if (job->request.cautious || leave_out_held(job, present) <= 0)
+		if (job->request.skip_held_first || skip_held_paths(job, present) <= 0)
 			return result->fault.code;
 	}
 	if (table->path_count == 0)
-		return tell_no_path(job);
+		return no_usable_path_error(job);
 	dm_change_find(table, present, &change);
 	if (change.load == DM_LOAD_NONE) {
 		result->fault = (struct fault){ 0 };
@@ -450,7 +450,7 @@ static bool map_in_use(struct job *job, const struct partitions *partitions)
 }
 
 /* Load an empty table so that no more I/O reaches a disk, and remove the map on its last close. */
-static int end_by_force(struct job *job)
+static int force_remove(struct job *job)
 {
 	const struct dm_table *present = job->result.table;
 	struct dm_table *empty = calloc(1, sizeof(*empty));
@@ -492,7 +492,7 @@ static int remove_map(struct job *job)
 		return busy.code;
 	}
 	result->fault = (struct fault){ 0 };
-	return end_by_force(job);
+	return force_remove(job);
 }
 
 static void run_remove(struct job *job)

@@ -12,7 +12,7 @@
 #include "change.h"
 #include "control.h"
 
-#define JOB_LEFT_OUT_MAX POLICY_PATHS_MAX
+#define JOB_SKIPPED_MAX POLICY_PATHS_MAX
 
 enum job_kind {
 	JOB_LIST,   /* list all devices */
@@ -30,10 +30,10 @@ struct job_request {
 	size_t other_count;
 	bool shared;            /* create the map even if such disks are in use */
 	bool force;             /* REMOVE */
-	bool cautious;          /* APPLY: skip disks held by other users before loading */
+	bool skip_held_first;          /* APPLY: skip disks held by other users before loading */
 	bool with_stats;        /* STATUS: also read the I/O counters */
-	bool with_others;       /* STATUS: also check for users that bypass the map */
-	bool suspects;          /* STATUS: the previous check found such a user */
+	bool check_other_users;       /* STATUS: also check for users that bypass the map */
+	bool had_other_user;          /* STATUS: the previous check found such a user */
 };
 
 /** Output of a job. */
@@ -44,10 +44,10 @@ struct job_result {
 	uint32_t users;            /* open count, with each partition replaced by its users */
 	bool loaded;               /* APPLY: a table was created or loaded */
 	bool created;              /* APPLY: the device was newly created */
-	size_t left_out;           /* APPLY: number of paths skipped as in use or gone */
+	size_t skipped_count;           /* APPLY: number of paths skipped as in use or gone */
 	struct fault trouble;      /* APPLY: the reason for one of the skipped paths */
 	struct fault shared;       /* user of the LUN that bypasses the map; ->code 0: none */
-	bool looked;               /* ->shared is valid */
+	bool shared_valid;               /* ->shared is valid */
 	struct dm_control_list list;  /* LIST */
 	/* Set with with_stats: the counters of the map, and of each path of ->table. */
 	struct block_stats stats;
@@ -58,7 +58,7 @@ struct job {
 	struct pool_job pool; /* the loop sets pool.done and ->owner */
 	void *owner;
 	uint32_t handle;      /* handle of the map */
-	bool tells_users;
+	bool reports_users;
 	uint32_t messages;    /* messages sent to the map when the job was created */
 	bool quiet;           /* all of those messages had completed by then */
 	enum job_kind kind;

@@ -15,11 +15,11 @@
 
 #include "control.h"
 
-#define PAUSE_FIRST_MS 1 /* first retry delay for a suspended map; a load suspends it briefly */
-#define PAUSE_MAX_MS 64
+#define RETRY_FIRST_MS 1 /* first retry delay for a suspended map; a load suspends it briefly */
+#define RETRY_MAX_MS 64
 #define TRIES_MAX 200 /* about 12 s; a longer suspension is caused by another program */
 
-struct letter {
+struct queued_msg {
 	struct list node;
 	uint32_t handle;
 	struct dm_message message;
@@ -30,7 +30,7 @@ struct letter {
 };
 
 struct lane {
-	lane_done done;
+	message_thread_done done;
 	void *owner;
 	sd_event_source *source;
 	int control_fd;
@@ -43,7 +43,7 @@ struct lane {
 	struct list waiting;  /* in the order posted */
 	struct list paused;   /* messages for suspended maps, in the order posted */
 	struct list finished;
-	bool ending;
+	bool stopping;
 };
 
 static uint64_t now_ms(void)
@@ -57,12 +57,12 @@ static uint64_t now_ms(void)
 /*
  * Return the first paused message for the same map, or NULL. Its retry time applies to all of them.
  */
-static struct letter *earlier_of(struct lane *lane, const struct letter *letter)
+static struct queued_msg *first_paused_for_map(struct lane *lane, const struct queued_msg *queued_msg)
 {
-	struct letter *other;
+	struct queued_msg *other;
 
 	list_for_each(other, &lane->paused, node)
-		if (strcmp(other->uuid, letter->uuid) == 0)
+		if (strcmp(other->uuid, queued_msg->uuid) == 0)
 			return other;
 	return NULL;
 }
@@ -71,26 +71,26 @@ static struct letter *earlier_of(struct lane *lane, const struct letter *letter)
  * Return the next message that may be sent. If there is none, return NULL and set @wake_ms to the
  * next retry time, or to 0 to wait for a new message.
  */
-static struct letter *next_letter(struct lane *lane, uint64_t *wake_ms)
+static struct queued_msg *next_message(struct lane *lane, uint64_t *wake_ms)
 {
 	const uint64_t now = now_ms();
-	struct letter *letter, *after, *first;
+	struct queued_msg *queued_msg, *after, *first;
 
 	*wake_ms = 0;
-	list_for_each_safe(letter, after, &lane->waiting, node) {
-		if (list_empty(&lane->paused) || !earlier_of(lane, letter))
-			return letter;
-		list_remove(&letter->node);
-		list_append(&lane->paused, &letter->node);
+	list_for_each_safe(queued_msg, after, &lane->waiting, node) {
+		if (list_empty(&lane->paused) || !first_paused_for_map(lane, queued_msg))
+			return queued_msg;
+		list_remove(&queued_msg->node);
+		list_append(&lane->paused, &queued_msg->node);
 	}
-	list_for_each(letter, &lane->paused, node) {
-		first = earlier_of(lane, letter);
-		if (first != letter)
+	list_for_each(queued_msg, &lane->paused, node) {
+		first = first_paused_for_map(lane, queued_msg);
+		if (first != queued_msg)
 			continue;
-		if (letter->not_before_ms <= now)
-			return letter;
-		if (*wake_ms == 0 || letter->not_before_ms < *wake_ms)
-			*wake_ms = letter->not_before_ms;
+		if (queued_msg->not_before_ms <= now)
+			return queued_msg;
+		if (*wake_ms == 0 || queued_msg->not_before_ms < *wake_ms)
+			*wake_ms = queued_msg->not_before_ms;
 	}
 	return NULL;
 }
@@ -109,44 +109,44 @@ static void wait_until(struct lane *lane, uint64_t wake_ms)
 }
 
 /* Schedule a retry, ahead of the other messages for the same map. The caller holds the lock. */
-static void pause_letter(struct lane *lane, struct letter *letter)
+static void defer_message(struct lane *lane, struct queued_msg *queued_msg)
 {
-	const unsigned int shift = letter->tries < 6 ? letter->tries : 6;
-	const uint64_t pause = (uint64_t)PAUSE_FIRST_MS << shift;
+	const unsigned int shift = queued_msg->tries < 6 ? queued_msg->tries : 6;
+	const uint64_t pause = (uint64_t)RETRY_FIRST_MS << shift;
 
-	letter->tries++;
-	letter->not_before_ms = now_ms() + (pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS);
-	list_prepend(&lane->paused, &letter->node);
+	queued_msg->tries++;
+	queued_msg->not_before_ms = now_ms() + (pause < RETRY_MAX_MS ? pause : RETRY_MAX_MS);
+	list_prepend(&lane->paused, &queued_msg->node);
 }
 
-static void finish(struct lane *lane, struct letter *letter, int result)
+static void finish(struct lane *lane, struct queued_msg *queued_msg, int result)
 {
 	const bool was_empty = list_empty(&lane->finished);
 
-	letter->result = result;
-	list_append(&lane->finished, &letter->node);
+	queued_msg->result = result;
+	list_append(&lane->finished, &queued_msg->node);
 	if (was_empty)
 		eventfd_write(lane->done_fd, 1);
 }
 
-static void send_letter(struct lane *lane, struct letter *letter)
+static void send_message(struct lane *lane, struct queued_msg *queued_msg)
 {
 	char text[DM_MESSAGE_TEXT_MAX];
 	int result;
 
-	list_remove(&letter->node);
+	list_remove(&queued_msg->node);
 	pthread_mutex_unlock(&lane->lock);
-	dm_message_format(&letter->message, text);
-	result = dm_control_message(lane->control_fd, letter->uuid, text);
+	dm_message_format(&queued_msg->message, text);
+	result = dm_control_message(lane->control_fd, queued_msg->uuid, text);
 	pthread_mutex_lock(&lane->lock);
-	if (result == -EBUSY && letter->tries < TRIES_MAX)
-		pause_letter(lane, letter);
+	if (result == -EBUSY && queued_msg->tries < TRIES_MAX)
+		defer_message(lane, queued_msg);
 	else
-		finish(lane, letter, result);
+		finish(lane, queued_msg, result);
 }
 
 /* The loop thread has real-time priority like this one, so it runs only if this thread yields. */
-static void let_loop_run(struct lane *lane)
+static void yield_to_loop(struct lane *lane)
 {
 	pthread_mutex_unlock(&lane->lock);
 	sched_yield();
@@ -156,20 +156,20 @@ static void let_loop_run(struct lane *lane)
 static void *work(void *argument)
 {
 	struct lane *lane = argument;
-	struct letter *letter;
+	struct queued_msg *queued_msg;
 	uint64_t wake_ms, began_ms = now_ms();
 
 	pthread_mutex_lock(&lane->lock);
-	while (!lane->ending) {
-		letter = next_letter(lane, &wake_ms);
-		if (!letter) {
+	while (!lane->stopping) {
+		queued_msg = next_message(lane, &wake_ms);
+		if (!queued_msg) {
 			wait_until(lane, wake_ms);
 			began_ms = now_ms();
 			continue;
 		}
-		send_letter(lane, letter);
-		if (now_ms() >= began_ms + LOOP_TURN_MS) {
-			let_loop_run(lane);
+		send_message(lane, queued_msg);
+		if (now_ms() >= began_ms + TIME_SLICE_MS) {
+			yield_to_loop(lane);
 			began_ms = now_ms();
 		}
 	}
@@ -177,69 +177,69 @@ static void *work(void *argument)
 	return NULL;
 }
 
-static struct letter *take_finished(struct lane *lane)
+static struct queued_msg *take_finished(struct lane *lane)
 {
-	struct letter *letter = NULL;
+	struct queued_msg *queued_msg = NULL;
 
 	pthread_mutex_lock(&lane->lock);
 	if (!list_empty(&lane->finished)) {
-		letter = list_first(&lane->finished, struct letter, node);
-		list_remove(&letter->node);
+		queued_msg = list_first(&lane->finished, struct queued_msg, node);
+		list_remove(&queued_msg->node);
 	}
 	pthread_mutex_unlock(&lane->lock);
-	return letter;
+	return queued_msg;
 }
 
 static int on_finished(sd_event_source *source, int fd, uint32_t events, void *userdata)
 {
 	struct lane *lane = userdata;
-	struct letter *letter;
+	struct queued_msg *queued_msg;
 	eventfd_t count;
 
 	eventfd_read(fd, &count);
-	while ((letter = take_finished(lane))) {
-		lane->done(lane->owner, letter->handle, &letter->message, letter->result);
-		free(letter);
-		if (loop_turn_over(sd_event_source_get_event(source)))
+	while ((queued_msg = take_finished(lane))) {
+		lane->done(lane->owner, queued_msg->handle, &queued_msg->message, queued_msg->result);
+		free(queued_msg);
+		if (time_slice_expired(sd_event_source_get_event(source)))
 			return eventfd_write(fd, 1);
 	}
 	return 0;
 }
 
-int lane_post(struct lane *lane, uint32_t handle, const char *uuid,
+int message_thread_post(struct lane *lane, uint32_t handle, const char *uuid,
 	      const struct dm_message *message)
 {
-	struct letter *letter = calloc(1, sizeof(*letter));
+	struct queued_msg *queued_msg = calloc(1, sizeof(*queued_msg));
 
-	if (!letter)
+	if (!queued_msg)
 		return -ENOMEM;
-	letter->handle = handle;
-	letter->message = *message;
-	snprintf(letter->uuid, sizeof(letter->uuid), "%s", uuid);
+	queued_msg->handle = handle;
+	queued_msg->message = *message;
+	snprintf(queued_msg->uuid, sizeof(queued_msg->uuid), "%s", uuid);
 	pthread_mutex_lock(&lane->lock);
-	list_append(&lane->waiting, &letter->node);
+	list_append(&lane->waiting, &queued_msg->node);
 	pthread_cond_signal(&lane->changed);
 	pthread_mutex_unlock(&lane->lock);
 	return 0;
 }
 
-static void free_all(struct list *letters)
+static void free_all(struct list *messages)
 {
-	while (!list_empty(letters)) {
-		struct letter *letter = list_first(letters, struct letter, node);
+	while (!list_empty(messages)) {
+		struct queued_msg *queued_msg = list_first(messages, struct queued_msg, node);
 
-		list_remove(&letter->node);
-		free(letter);
+		list_remove(&queued_msg->node);
+		free(queued_msg);
 	}
 }
 
-void lane_free(struct lane *lane)
+void message_thread_free(struct lane *lane)
 {
 	if (!lane)
 		return;
 	if (lane->running) {
 		pthread_mutex_lock(&lane->lock);
-		lane->ending = true;
+		lane->stopping = true;
 		pthread_cond_signal(&lane->changed);
 		pthread_mutex_unlock(&lane->lock);
 		pthread_join(lane->thread, NULL);
@@ -257,10 +257,10 @@ void lane_free(struct lane *lane)
 
 static void lane_freep(struct lane **lane)
 {
-	lane_free(*lane);
+	message_thread_free(*lane);
 }
 
-static struct lane *new_lane(lane_done done, void *owner)
+static struct lane *new_lane(message_thread_done done, void *owner)
 {
 	struct lane *lane = calloc(1, sizeof(*lane));
 	pthread_condattr_t monotonic;
@@ -282,7 +282,7 @@ static struct lane *new_lane(lane_done done, void *owner)
 	return lane;
 }
 
-int lane_new(struct sd_event *event, lane_done done, void *owner, struct lane **out,
+int message_thread_new(struct sd_event *event, message_thread_done done, void *owner, struct lane **out,
 	     struct fault *fault)
 {
 	cleanup(lane_freep) struct lane *lane = new_lane(done, owner);

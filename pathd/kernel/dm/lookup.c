@@ -64,7 +64,7 @@ struct dm_map *dm_map_by_uuid(const struct dm_maps *maps, const char *uuid)
 	return leaving;
 }
 
-bool dm_map_leaving(const struct dm_map *map)
+bool dm_map_predecessor_busy(const struct dm_map *map)
 {
 	const struct dm_map *other;
 
@@ -76,7 +76,7 @@ bool dm_map_leaving(const struct dm_map *map)
 
 static const char *const prefixes[] = { "mpath-", "pathd-" };
 
-const char *dm_map_identity(const char *uuid)
+const char *dm_uuid_wwid(const char *uuid)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
 		const size_t length = strlen(prefixes[i]);
@@ -87,7 +87,7 @@ const char *dm_map_identity(const char *uuid)
 	return NULL;
 }
 
-struct dm_map *dm_map_found(const struct dm_maps *maps, const char *identity)
+struct dm_map *dm_map_find_preexisting(const struct dm_maps *maps, const char *identity)
 {
 	char uuid[DM_UUID_MAX];
 	struct dm_map *map;
@@ -95,7 +95,7 @@ struct dm_map *dm_map_found(const struct dm_maps *maps, const char *identity)
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
 		snprintf(uuid, sizeof(uuid), "%s%s", prefixes[i], identity);
 		map = dm_map_by_uuid(maps, uuid);
-		if (map && !map->wish.name && !map->removal.wanted)
+		if (map && !map->desired.name && !map->removal.wanted)
 			return map;
 	}
 	return NULL;
@@ -120,14 +120,14 @@ struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid)
 		return NULL;
 	map->maps = maps;
 	map->handle = ++maps->last_handle;
-	map->wish.no_path = PLANE_NO_PATH_QUEUE;
+	map->desired.no_path = PLANE_NO_PATH_QUEUE;
 	snprintf(map->uuid, sizeof(map->uuid), "%s", uuid);
 	list_init(&map->node);
 	list_init(&map->by_handle);
 	list_init(&map->by_id);
 	list_init(&map->by_uuid);
 	list_init(&map->by_device);
-	list_init(&map->news.node);
+	list_init(&map->callbacks.node);
 	map->outage.alarm = no_path_alarm_new(maps->no_path, map->handle, uuid);
 	if (!map->outage.alarm ||
 	    sd_event_add_time(maps->event, &map->work.timer, CLOCK_MONOTONIC, 0, 500, on_timer,
@@ -140,7 +140,7 @@ struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid)
 	return take(map);
 }
 
-void dm_map_number(struct dm_map *map, uint32_t map_id)
+void dm_map_set_id(struct dm_map *map, uint32_t map_id)
 {
 	map->map_id = map_id;
 	list_append(&map->maps->by_id[bucket_of_number(map_id)], &map->by_id);
@@ -170,10 +170,10 @@ void dm_map_free(struct dm_map *map)
 	if (!map)
 		return;
 	dm_map_unlist(map);
-	list_remove(&map->news.node);
+	list_remove(&map->callbacks.node);
 	no_path_alarm_free(map->maps->no_path, map->outage.alarm);
 	sd_event_source_disable_unref(map->work.timer);
-	dm_map_wish_clear(&map->wish);
+	dm_map_desired_clear(&map->desired);
 	free(map->kernel.table);
 	free(map->work.loading);
 	free(map);

@@ -12,8 +12,8 @@
 /* Our own limit: how often to recheck a disk that another user holds. */
 #define RETRY_MAX_MS UINT64_C(10000)
 
-#define OPEN_AGAIN_MS 50   /* retry of a removal: udev briefly opens new devices */
-#define OPEN_FOR_MS 1000
+#define REMOVE_RETRY_MS 50   /* retry of a removal: udev briefly opens new devices */
+#define REMOVE_TIMEOUT_MS 1000
 
 /* ---- processing the state read from the kernel ---- */
 
@@ -23,24 +23,24 @@ static void note_failures(struct dm_map *map, const struct dm_table *before,
 	for (size_t i = 0; i < now->path_count; i++) {
 		const struct dm_table_path *path = &now->paths[i];
 		const struct dm_table_path *old = dm_table_find(before, path->device);
-		struct dm_map_path *wished = dm_map_wish_path(map, path->device);
+		struct dm_map_path *map_path = dm_map_desired_path(map, path->device);
 
-		if (path->active || !old || !old->active || !wished || !dm_map_path_carries(wished))
+		if (path->active || !old || !old->active || !map_path || !dm_map_path_is_active(map_path))
 			continue;
-		wished->failed = true;
-		wished->tell = true;
+		map_path->failed = true;
+		map_path->tell = true;
 		map->work.switched_to = 0;
-		map->news.paths = true;
-		news_add(map);
+		map->callbacks.paths = true;
+		callbacks_schedule(map);
 	}
 }
 
-static void take_stats(struct dm_map *map, const struct job_result *result)
+static void store_stats(struct dm_map *map, const struct job_result *result)
 {
 	const struct dm_table *table = result->table;
 
 	for (size_t i = 0; table && i < table->path_count; i++) {
-		struct dm_map_path *path = dm_map_wish_path(map, table->paths[i].device);
+		struct dm_map_path *path = dm_map_desired_path(map, table->paths[i].device);
 
 		if (!path)
 			continue;
@@ -56,18 +56,18 @@ static void take_stats(struct dm_map *map, const struct job_result *result)
 }
 
 /* Store the result of a job. @before shows which paths were believed active; NULL if unknown. */
-static void take_seen(struct dm_map *map, struct job *job, const struct dm_table *before)
+static void store_job_result(struct dm_map *map, struct job *job, const struct dm_table *before)
 {
 	struct job_result *result = &job->result;
 	const bool trusted = job->quiet && job->messages == map->work.messages;
 
 	map->work.stale = map->work.stale || !trusted;
 	if (map->kernel.users != result->users) {
-		map->news.users = true;
-		news_add(map);
+		map->callbacks.users = true;
+		callbacks_schedule(map);
 	}
 	map->kernel.users = result->users;
-	take_stats(map, result);
+	store_stats(map, result);
 	/*
 	 * A newly loaded table replaces the cached one, even if messages were sent in the meantime.
 	 */
@@ -78,22 +78,22 @@ static void take_seen(struct dm_map *map, struct job *job, const struct dm_table
 		map->kernel.table = take(result->table);
 	}
 	if (map->kernel.device.exists && (!result->device.exists || result->created)) {
-		map->news.vanished = true;
-		news_add(map);
+		map->callbacks.vanished = true;
+		callbacks_schedule(map);
 	}
 	dm_map_set_device(map, &result->device);
 }
 
-static void note_shared(struct dm_map *map, const struct job_result *result)
+static void note_other_user(struct dm_map *map, const struct job_result *result)
 {
 	struct fault *shared = &map->kernel.shared;
 
-	if (!result->looked || (shared->code == result->shared.code &&
+	if (!result->shared_valid || (shared->code == result->shared.code &&
 				strcmp(shared->text, result->shared.text) == 0))
 		return;
 	*shared = result->shared;
-	map->news.shared = true;
-	news_add(map);
+	map->callbacks.shared = true;
+	callbacks_schedule(map);
 }
 
 /* ---- submitting jobs ---- */
@@ -108,11 +108,11 @@ static struct job *new_job(struct dm_map *map, enum job_kind kind,
 	job->owner = map->maps;
 	job->handle = map->handle;
 	job->messages = map->work.messages;
-	job->quiet = map->work.messages == map->work.answers;
+	job->quiet = map->work.messages == map->work.completions;
 	job->pool.done = done;
 	snprintf(job->request.uuid, sizeof(job->request.uuid), "%s", map->uuid);
 	snprintf(job->request.name, sizeof(job->request.name), "%s",
-		 map->wish.name ? map->wish.name : "");
+		 map->desired.name ? map->desired.name : "");
 	return job;
 }
 
@@ -149,12 +149,12 @@ static void on_status(struct pool_job *pool_job)
 	if (!map)
 		return;
 	if (job->result.fault.code == 0) {
-		take_seen(map, job, map->kernel.table);
-		note_shared(map, &job->result);
+		store_job_result(map, job, map->kernel.table);
+		note_other_user(map, &job->result);
 	}
-	if (job->tells_users) {
-		map->news.users = true;
-		news_add(map);
+	if (job->reports_users) {
+		map->callbacks.users = true;
+		callbacks_schedule(map);
 	}
 	dm_map_update(map);
 }
@@ -173,16 +173,16 @@ static struct dm_table *copy_table(const struct dm_table *table)
  * Request a check for users that bypass the map. Skip it while paths are being skipped, because the
  * next load attempt gives more information.
  */
-static void ask_for_others(struct dm_map *map, struct job_request *request)
+static void request_user_check(struct dm_map *map, struct job_request *request)
 {
-	request->shared = map->wish.shared;
-	request->suspects = map->kernel.shared.code < 0;
-	if (!map->work.want_others || map->work.failures > 0)
+	request->shared = map->desired.shared;
+	request->had_other_user = map->kernel.shared.code < 0;
+	if (!map->work.want_user_check || map->work.failures > 0)
 		return;
-	map->work.want_others = false;
-	request->others = dm_copy_devices(map->wish.others, map->wish.other_count);
-	request->other_count = request->others ? map->wish.other_count : 0;
-	request->with_others = request->others || map->wish.other_count == 0;
+	map->work.want_user_check = false;
+	request->others = dm_copy_devices(map->desired.others, map->desired.other_count);
+	request->other_count = request->others ? map->desired.other_count : 0;
+	request->check_other_users = request->others || map->desired.other_count == 0;
 }
 
 void dm_map_start_status(struct dm_map *map)
@@ -195,31 +195,31 @@ void dm_map_start_status(struct dm_map *map)
 		job->request.table = copy_table(map->kernel.table);
 	map->work.reread = false;
 	job->request.with_stats = map->work.want_stats;
-	job->tells_users = map->work.tell_users;
-	map->work.tell_users = false;
+	job->reports_users = map->work.report_users;
+	map->work.report_users = false;
 	map->work.stale = false;
-	ask_for_others(map, &job->request);
+	request_user_check(map, &job->request);
 	/*
 	 * After a user was found, the job may open its disk, which can block. Use the executor
 	 * then.
 	 */
-	start(map, job->request.suspects ? map->maps->executor : map->maps->reader, job);
+	start(map, job->request.had_other_user ? map->maps->executor : map->maps->reader, job);
 }
 
 /* ---- create, load, rename ---- */
 
-static void note_trouble(struct dm_map *map, const struct fault *fault)
+static void note_load_error(struct dm_map *map, const struct fault *fault)
 {
 	const unsigned int shift = MIN_OF(map->work.failures, 8U);
 	const uint64_t pause = MIN_OF((uint64_t)RETRY_FIRST_MS << shift, RETRY_MAX_MS);
 
 	map->work.failures++;
 	map->work.retry_ms = dm_maps_now_ms(map->maps) + pause;
-	if (strcmp(map->news.told, fault->text) == 0)
+	if (strcmp(map->callbacks.told, fault->text) == 0)
 		return;
-	snprintf(map->news.told, sizeof(map->news.told), "%s", fault->text);
-	map->news.trouble = *fault;
-	news_add(map);
+	snprintf(map->callbacks.told, sizeof(map->callbacks.told), "%s", fault->text);
+	map->callbacks.trouble = *fault;
+	callbacks_schedule(map);
 }
 
 static void on_applied(struct pool_job *pool_job)
@@ -234,22 +234,22 @@ static void on_applied(struct pool_job *pool_job)
 	 * After a load, compare with the path states that were loaded; otherwise with the cached
 	 * table.
 	 */
-	take_seen(map, job, job->result.loaded ? job->request.table : map->kernel.table);
+	store_job_result(map, job, job->result.loaded ? job->request.table : map->kernel.table);
 	if (job->result.loaded) {
-		map->news.loaded = true;
-		news_add(map);
+		map->callbacks.loaded = true;
+		callbacks_schedule(map);
 	}
-	note_shared(map, &job->result);
+	note_other_user(map, &job->result);
 	if (job->result.fault.code < 0) {
-		note_trouble(map, &job->result.fault);
-	} else if (job->result.left_out > 0) {
+		note_load_error(map, &job->result.fault);
+	} else if (job->result.skipped_count > 0) {
 		fault_prefix(&job->result.trouble, "a path is left out of map %s",
 			     job->request.name);
-		note_trouble(map, &job->result.trouble);
+		note_load_error(map, &job->result.trouble);
 	} else {
 		map->work.failures = 0;
 		map->work.retry_ms = 0;
-		map->news.told[0] = '\0';
+		map->callbacks.told[0] = '\0';
 	}
 	dm_map_update(map);
 }
@@ -260,17 +260,17 @@ void dm_map_start_apply(struct dm_map *map)
 
 	if (!job)
 		return;
-	job->request.table = dm_map_wish_table(map);
-	job->request.others = dm_copy_devices(map->wish.others, map->wish.other_count);
-	job->request.other_count = map->wish.other_count;
-	job->request.shared = map->wish.shared;
+	job->request.table = dm_map_desired_table(map);
+	job->request.others = dm_copy_devices(map->desired.others, map->desired.other_count);
+	job->request.other_count = map->desired.other_count;
+	job->request.shared = map->desired.shared;
 	if (!job->request.table || (job->request.other_count > 0 && !job->request.others)) {
 		dm_job_free(job);
 		return;
 	}
-	job->request.cautious = map->work.failures > 0;
+	job->request.skip_held_first = map->work.failures > 0;
 	if (!map->kernel.device.exists)
-		map->kernel.making_ms = dm_maps_now_ms(map->maps);
+		map->kernel.create_start_ms = dm_maps_now_ms(map->maps);
 	map->work.loading = copy_table(job->request.table);
 	map->work.stale = false;
 	start(map, map->maps->executor, job);
@@ -278,26 +278,26 @@ void dm_map_start_apply(struct dm_map *map)
 
 /* ---- removal ---- */
 
-static void tell_removed(struct dm_map *map)
+static void report_removed(struct dm_map *map)
 {
 	struct dm_map *next;
 
 	dm_map_unlist(map);
 	sd_event_source_set_enabled(map->work.timer, SD_EVENT_OFF);
 	no_path_alarm_stop(map->maps->no_path, map->outage.alarm, false);
-	map->news.removed = true;
-	news_add(map);
+	map->callbacks.removed = true;
+	callbacks_schedule(map);
 	next = dm_map_by_uuid(map->maps, map->uuid);
 	if (next)
 		dm_map_update(next);
 }
 
-static void tell_kept(struct dm_map *map, const struct fault *fault)
+static void report_remove_failed(struct dm_map *map, const struct fault *fault)
 {
 	map->removal.wanted = false;
-	map->news.kept = true;
-	map->news.why_kept = *fault;
-	news_add(map);
+	map->callbacks.kept = true;
+	map->callbacks.remove_error = *fault;
+	callbacks_schedule(map);
 	dm_map_update(map);
 }
 
@@ -311,16 +311,16 @@ static void on_removed(struct pool_job *pool_job)
 	if (!map)
 		return;
 	if (fault->code == 0 || map->removal.superseded) {
-		tell_removed(map);
+		report_removed(map);
 		return;
 	}
-	take_seen(map, job, NULL);
+	store_job_result(map, job, NULL);
 	now_ms = dm_maps_now_ms(map->maps);
 	if (fault->code != -EBUSY || now_ms >= map->removal.give_up_ms) {
-		tell_kept(map, fault);
+		report_remove_failed(map, fault);
 		return;
 	}
-	map->removal.retry_ms = now_ms + OPEN_AGAIN_MS;
+	map->removal.retry_ms = now_ms + REMOVE_RETRY_MS;
 	dm_map_update(map);
 }
 
@@ -330,7 +330,7 @@ void dm_map_start_removal(struct dm_map *map)
 	struct job *job;
 
 	if (map->removal.superseded) {
-		tell_removed(map);
+		report_removed(map);
 		return;
 	}
 	if (map->removal.retry_ms > now_ms) {
@@ -338,7 +338,7 @@ void dm_map_start_removal(struct dm_map *map)
 		return;
 	}
 	if (map->removal.give_up_ms == 0)
-		map->removal.give_up_ms = now_ms + OPEN_FOR_MS;
+		map->removal.give_up_ms = now_ms + REMOVE_TIMEOUT_MS;
 	job = new_job(map, JOB_REMOVE, on_removed);
 	if (!job)
 		return;

@@ -10,11 +10,11 @@
 
 /* Paths of a LUN that appear together are loaded in one table. These are our own limits. */
 #define QUIET_MS 30       /* load when nothing was published for this long, */
-#define GATHER_MAX_MS 200 /* but at most this long after the first change */
+#define SETTLE_MAX_MS 200 /* but at most this long after the first change */
 /*
  * Poll interval for a map that is kept only for its users, or whose LUN has users that bypass it.
  */
-#define USERS_LOOK_MS 2000
+#define USERS_POLL_MS 2000
 
 uint64_t dm_maps_now_ms(const struct dm_maps *maps)
 {
@@ -24,7 +24,7 @@ uint64_t dm_maps_now_ms(const struct dm_maps *maps)
 /* A pre-existing map gets only urgent changes until it is published and the hold is released. */
 static bool is_locked(const struct dm_map *map)
 {
-	return map->kernel.locked && (map->maps->held || !map->wish.name);
+	return map->kernel.locked && (map->maps->held || !map->desired.name);
 }
 
 /* ---- no usable path ---- */
@@ -42,23 +42,23 @@ static bool has_path(const struct dm_map *map)
 {
 	if (is_locked(map))
 		return !map->kernel.table || has_active(map->kernel.table);
-	for (size_t i = 0; i < map->wish.path_count; i++)
-		if (dm_map_path_carries(&map->wish.paths[i]))
+	for (size_t i = 0; i < map->desired.path_count; i++)
+		if (dm_map_path_is_active(&map->desired.paths[i]))
 			return true;
 	return false;
 }
 
 static void set_alarm(struct dm_map *map)
 {
-	const struct dm_map_wish *wish = &map->wish;
+	const struct dm_map_desired *desired = &map->desired;
 	struct dm_map_outage *outage = &map->outage;
 	uint64_t at_ms = outage->since_ms;
 	/* The table of a locked map is not changed, so only the alarm can stop its queueing. */
-	bool timed = wish->no_path == PLANE_NO_PATH_FAIL && is_locked(map);
+	bool timed = desired->no_path == PLANE_NO_PATH_FAIL && is_locked(map);
 
-	if (wish->no_path == PLANE_NO_PATH_TIMEOUT) {
+	if (desired->no_path == PLANE_NO_PATH_TIMEOUT) {
 		timed = true;
-		at_ms += wish->no_path_timeout_ms;
+		at_ms += desired->no_path_timeout_ms;
 	}
 	if (timed && outage->starved && !outage->expired)
 		no_path_alarm_set(map->maps->no_path, outage->alarm, at_ms);
@@ -69,11 +69,11 @@ static void set_alarm(struct dm_map *map)
 static void note_expired(struct dm_map *map)
 {
 	map->outage.expired = true;
-	map->news.expired = true;
-	news_add(map);
+	map->callbacks.expired = true;
+	callbacks_schedule(map);
 }
 
-static void follow_outage(struct dm_map *map)
+static void update_outage(struct dm_map *map)
 {
 	struct dm_map_outage *outage = &map->outage;
 	const bool starved = map->kernel.device.exists && !has_path(map);
@@ -82,12 +82,12 @@ static void follow_outage(struct dm_map *map)
 		outage->starved = starved;
 		outage->expired = false;
 		outage->since_ms = dm_maps_now_ms(map->maps);
-		map->news.starved = true;
-		news_add(map);
+		map->callbacks.starved = true;
+		callbacks_schedule(map);
 	}
 	/* The map no longer queues, so the timeout expired before this daemon started. */
 	if (starved && !outage->expired && is_locked(map) && map->kernel.table &&
-	    !map->kernel.table->queue && map->wish.no_path == PLANE_NO_PATH_TIMEOUT)
+	    !map->kernel.table->queue && map->desired.no_path == PLANE_NO_PATH_TIMEOUT)
 		note_expired(map);
 	set_alarm(map);
 }
@@ -108,10 +108,10 @@ void dm_map_on_expired(void *owner, uint32_t handle)
 
 static void send_message(struct dm_map *map, const struct dm_message *message)
 {
-	if (lane_post(map->maps->lane, map->handle, map->uuid, message) < 0)
+	if (message_thread_post(map->maps->lane, map->handle, map->uuid, message) < 0)
 		return;
 	map->work.messages++;
-	dm_change_note(map->kernel.table, message);
+	dm_table_apply_message(map->kernel.table, message);
 }
 
 void dm_map_queue_again(struct dm_map *map)
@@ -134,12 +134,12 @@ static bool may_send(const struct dm_map *map, const struct dm_message *message)
 		return true;
 	if (message->kind != DM_MESSAGE_FAIL && message->kind != DM_MESSAGE_REINSTATE)
 		return false;
-	path = dm_map_wish_path((struct dm_map *)map, message->device);
+	path = dm_map_desired_path((struct dm_map *)map, message->device);
 	return message->kind == DM_MESSAGE_REINSTATE || (path && path->withdrawn);
 }
 
 /* Send switch_group only once per change, to avoid fighting another program that switches back. */
-static bool switches_again(struct dm_map *map, const struct dm_message *message)
+static bool is_repeated_switch(struct dm_map *map, const struct dm_message *message)
 {
 	if (message->kind != DM_MESSAGE_SWITCH)
 		return false;
@@ -154,7 +154,7 @@ static void send_messages(struct dm_map *map, const struct dm_change *change)
 	for (size_t i = 0; i < change->message_count; i++) {
 		const struct dm_message *message = &change->messages[i];
 
-		if (!may_send(map, message) || switches_again(map, message))
+		if (!may_send(map, message) || is_repeated_switch(map, message))
 			continue;
 		if (message->kind == DM_MESSAGE_FAIL || message->kind == DM_MESSAGE_REINSTATE)
 			map->work.switched_to = 0;
@@ -162,7 +162,7 @@ static void send_messages(struct dm_map *map, const struct dm_change *change)
 	}
 }
 
-void dm_map_look(struct dm_map *map)
+void dm_map_refresh_status(struct dm_map *map)
 {
 	map->work.stale = true;
 	dm_map_update(map);
@@ -174,14 +174,14 @@ void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *me
 
 	if (!map)
 		return;
-	map->work.answers++;
+	map->work.completions++;
 	/*
 	 * The path is no longer in the table, or the map is gone or stayed suspended. Reread the
 	 * state.
 	 */
 	if (result < 0)
 		map->work.stale = true;
-	if (map->work.stale && map->work.answers == map->work.messages)
+	if (map->work.stale && map->work.completions == map->work.messages)
 		dm_map_update(map);
 }
 
@@ -196,17 +196,17 @@ static bool must_load(const struct dm_map *map, const struct dm_change *change)
 	/* Do not create a map that programs could open before it has a usable path. */
 	if (!kernel->device.exists)
 		return has_path(map);
-	if (map->wish.holds_io && has_active(kernel->table))
+	if (map->desired.holds_io && has_active(kernel->table))
 		return false;
-	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->wish.name) != 0;
+	return change->load != DM_LOAD_NONE || strcmp(kernel->device.name, map->desired.name) != 0;
 }
 
 /* Return true if paths are still being verified that will need another table load. */
 static bool expects_paths(const struct dm_map *map)
 {
-	for (size_t i = 0; i < map->wish.path_count; i++)
-		if (!map->wish.paths[i].published.away &&
-		    !dm_map_has_place(map, &map->wish.paths[i].published))
+	for (size_t i = 0; i < map->desired.path_count; i++)
+		if (!map->desired.paths[i].published.away &&
+		    !dm_map_includes_path(map, &map->desired.paths[i].published))
 			return true;
 	return false;
 }
@@ -218,7 +218,7 @@ static uint64_t due_ms(struct dm_map *map)
 
 	if (work->first_ms == 0)
 		work->first_ms = dm_maps_now_ms(map->maps);
-	due = work->first_ms + GATHER_MAX_MS;
+	due = work->first_ms + SETTLE_MAX_MS;
 	/*
 	 * Wait the full time for such paths only if the map has an active path, so that no I/O
 	 * waits.
@@ -246,23 +246,23 @@ static void start_load(struct dm_map *map)
 /* The map is kept only for its users. It must be polled, because the last close has no event. */
 static bool waits_for_users(const struct dm_map *map)
 {
-	return map->wish.name && map->wish.path_count == 0 && map->kernel.device.exists;
+	return map->desired.name && map->desired.path_count == 0 && map->kernel.device.exists;
 }
 
 /* Another disk of the LUN is in use. This must be polled too, because its release has no event. */
-static bool is_shared(const struct dm_map *map)
+static bool has_other_user(const struct dm_map *map)
 {
 	return map->kernel.shared.code < 0 && map->kernel.device.exists;
 }
 
 void dm_map_on_timer(struct dm_map *map)
 {
-	map->work.want_others |= is_shared(map);
-	map->work.stale |= waits_for_users(map) || is_shared(map);
+	map->work.want_user_check |= has_other_user(map);
+	map->work.stale |= waits_for_users(map) || has_other_user(map);
 	dm_map_update(map);
 }
 
-static void start_what_is_due(struct dm_map *map, const struct dm_change *change)
+static void start_pending_job(struct dm_map *map, const struct dm_change *change)
 {
 	struct dm_map_work *work = &map->work;
 	const bool loads = must_load(map, change);
@@ -273,17 +273,17 @@ static void start_what_is_due(struct dm_map *map, const struct dm_change *change
 		dm_map_start_removal(map);
 		return;
 	}
-	if (dm_map_leaving(map))
+	if (dm_map_predecessor_busy(map))
 		return;
 	if (loads)
 		start_load(map);
 	else
 		work->first_ms = 0;
 	if (!work->job && map->kernel.device.exists && (work->stale || work->want_stats) &&
-	    work->messages == work->answers)
+	    work->messages == work->completions)
 		dm_map_start_status(map);
-	if (!work->job && !loads && (waits_for_users(map) || is_shared(map)))
-		timer_set(work->timer, dm_maps_now_ms(map->maps) + USERS_LOOK_MS);
+	if (!work->job && !loads && (waits_for_users(map) || has_other_user(map)))
+		timer_set(work->timer, dm_maps_now_ms(map->maps) + USERS_POLL_MS);
 }
 
 void dm_map_update(struct dm_map *map)
@@ -292,12 +292,12 @@ void dm_map_update(struct dm_map *map)
 	struct dm_change change;
 
 	if (!map->removal.wanted)
-		follow_outage(map);
-	want = dm_map_wish_table(map);
+		update_outage(map);
+	want = dm_map_desired_table(map);
 	if (!want)
 		return; /* out of memory; the next event retries */
 	dm_change_find(want, map->kernel.table, &change);
 	if (map->kernel.table && !map->removal.wanted)
 		send_messages(map, &change);
-	start_what_is_due(map, &change);
+	start_pending_job(map, &change);
 }

@@ -33,7 +33,7 @@ struct dm_map_path {
  * The desired state of a map. For a pre-existing map that is not published yet, only the no-path
  * policy from dm_maps_expect() is set.
  */
-struct dm_map_wish {
+struct dm_map_desired {
 	char *name; /* NULL if not published yet */
 	uint64_t size_sectors;
 	bool read_only;
@@ -52,7 +52,7 @@ struct dm_map_wish {
 struct dm_map_kernel {
 	struct device device;
 	struct dm_table *table; /* NULL if there is no map or its table is unreadable */
-	uint64_t making_ms; /* when pathd began to create the device; 0 if pre-existing */
+	uint64_t create_start_ms; /* when pathd began to create the device; 0 if pre-existing */
 	uint32_t users;
 	struct fault shared; /* user of the LUN that bypasses the map; ->code 0: none */
 	bool locked;         /* pre-existing: no table changes while dm_maps_hold() applies */
@@ -69,7 +69,7 @@ struct dm_map_work {
 	struct dm_table *loading; /* table that the job is loading, or NULL */
 	sd_event_source *timer;
 	uint32_t messages;    /* number of messages sent */
-	uint32_t answers;     /* number of messages completed */
+	uint32_t completions;     /* number of messages completed */
 	uint32_t switched_to; /* last group sent in switch_group; 0 if none since the last change */
 	uint64_t first_ms;    /* when a table load became necessary; 0 if none is pending */
 	uint64_t last_ms;     /* when the last change was published */
@@ -78,9 +78,9 @@ struct dm_map_work {
 	bool urgent;          /* load without waiting for further changes */
 	bool stale;           /* the status must be read again */
 	bool reread;          /* the table must be read again as well */
-	bool tell_users;      /* call users() after the next status read */
+	bool report_users;      /* call users() after the next status read */
 	bool want_stats;
-	bool want_others;     /* check for users of the LUN that bypass the map */
+	bool want_user_check;     /* check for users of the LUN that bypass the map */
 };
 
 /** State of a period without a usable path. */
@@ -101,8 +101,8 @@ struct dm_map_removal {
 };
 
 /** Callbacks to the owner (struct dm_maps_events) that are pending for a map. */
-struct dm_map_news {
-	struct list node; /* in maps->news, or unlinked */
+struct dm_map_callbacks {
+	struct list node; /* in maps->callbacks, or unlinked */
 	bool paths;       /* ->tell is set on at least one path */
 	bool starved;
 	bool expired;
@@ -113,7 +113,7 @@ struct dm_map_news {
 	bool removed;
 	bool vanished;
 	struct fault trouble; /* load error to report; ->code 0: none */
-	struct fault why_kept;
+	struct fault remove_error;
 	char told[FAULT_TEXT_MAX]; /* last reported load error; "" once resolved */
 };
 
@@ -127,12 +127,12 @@ struct dm_map {
 	uint32_t handle; /* internal ID, never reused; threads refer to the map by it */
 	uint32_t map_id; /* the owner's ID; valid once published */
 	char uuid[DM_UUID_MAX];
-	struct dm_map_wish wish;
+	struct dm_map_desired desired;
 	struct dm_map_kernel kernel;
 	struct dm_map_work work;
 	struct dm_map_outage outage;
 	struct dm_map_removal removal;
-	struct dm_map_news news;
+	struct dm_map_callbacks callbacks;
 };
 
 struct dm_watch;
@@ -150,7 +150,7 @@ struct dm_maps {
 	struct list by_id[DM_MAPS_BUCKETS];
 	struct list by_uuid[DM_MAPS_BUCKETS];
 	struct list by_device[DM_MAPS_BUCKETS];
-	struct list news;
+	struct list callbacks;
 	sd_event_source *tell;
 	struct pool *executor; /* runs changes, which may block on a disk */
 	struct pool *reader;   /* runs list and status reads, which do not block */
@@ -171,13 +171,13 @@ struct dm_map *dm_map_by_uuid(const struct dm_maps *maps, const char *uuid);
  * Return true if an earlier map object with the same UUID has a job in flight. @map is updated when
  * that job has finished.
  */
-bool dm_map_leaving(const struct dm_map *map);
+bool dm_map_predecessor_busy(const struct dm_map *map);
 /** Find a pre-existing map that is not published yet, by WWID. Returns NULL if there is none. */
-struct dm_map *dm_map_found(const struct dm_maps *maps, const char *identity);
+struct dm_map *dm_map_find_preexisting(const struct dm_maps *maps, const char *identity);
 /** Allocate a map object and add it to @maps. Returns NULL if out of memory. */
 struct dm_map *dm_map_new(struct dm_maps *maps, const char *uuid);
 /** Assign the owner's ID to the map, so that dm_map_by_id() finds it. */
-void dm_map_number(struct dm_map *map, uint32_t map_id);
+void dm_map_set_id(struct dm_map *map, uint32_t map_id);
 /** Record the current state of the map's dm device. */
 void dm_map_set_device(struct dm_map *map, const struct device *device);
 /** Remove the map from all lookup lists. */
@@ -185,7 +185,7 @@ void dm_map_unlist(struct dm_map *map);
 void dm_map_free(struct dm_map *map);
 
 /** Return the WWID that follows "mpath-" or "pathd-" in @uuid, or NULL if it has neither prefix. */
-const char *dm_map_identity(const char *uuid);
+const char *dm_uuid_wwid(const char *uuid);
 
 /* wish.c */
 /**
@@ -194,17 +194,17 @@ const char *dm_map_identity(const char *uuid);
  *
  * Returns 0 or -ENOMEM. Nothing is modified on failure.
  */
-int dm_map_wish_take(struct dm_map *map, const struct dm_maps_config *config, bool *anew);
-void dm_map_wish_clear(struct dm_map_wish *wish);
-struct dm_map_path *dm_map_wish_path(struct dm_map *map, dev_t device);
+int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, bool *changed);
+void dm_map_desired_clear(struct dm_map_desired *desired);
+struct dm_map_path *dm_map_desired_path(struct dm_map *map, dev_t device);
 /** Return true if the path may handle I/O: it is published as usable and has not been failed. */
-bool dm_map_path_carries(const struct dm_map_path *path);
+bool dm_map_path_is_active(const struct dm_map_path *path);
 /** Return true if the map should currently queue I/O when it has no path. */
 bool dm_map_queues(const struct dm_map *map);
 /** Return true if the path belongs in the table now. Otherwise it is added once it is usable. */
-bool dm_map_has_place(const struct dm_map *map, const struct dm_maps_path *path);
+bool dm_map_includes_path(const struct dm_map *map, const struct dm_maps_path *path);
 /** Build the desired table. Returns NULL if out of memory. */
-struct dm_table *dm_map_wish_table(const struct dm_map *map);
+struct dm_table *dm_map_desired_table(const struct dm_map *map);
 
 /* map.c */
 /**
@@ -218,7 +218,7 @@ uint64_t dm_maps_now_ms(const struct dm_maps *maps);
 void dm_map_on_message(void *owner, uint32_t handle, const struct dm_message *message, int result);
 void dm_map_on_expired(void *owner, uint32_t handle);
 /** Read the status of the map as soon as no message is in flight. */
-void dm_map_look(struct dm_map *map);
+void dm_map_refresh_status(struct dm_map *map);
 /**
  * Turn queueing back on for an unpublished pre-existing map whose no-path timeout has expired, and
  * restart that timeout.
@@ -232,9 +232,9 @@ void dm_map_start_status(struct dm_map *map);
 void dm_map_start_removal(struct dm_map *map);
 
 /* news.c */
-int news_open(struct dm_maps *maps, struct fault *fault);
+int callbacks_open(struct dm_maps *maps, struct fault *fault);
 /** Schedule the map's pending callbacks for the next event loop iteration. */
-void news_add(struct dm_map *map);
+void callbacks_schedule(struct dm_map *map);
 
 /* watch.c */
 int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault);

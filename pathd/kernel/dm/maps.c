@@ -22,7 +22,7 @@
 
 /* ---- pre-existing maps ---- */
 
-static int find_map(struct dm_maps *maps, const struct dm_control_device *device,
+static int add_preexisting_map(struct dm_maps *maps, const struct dm_control_device *device,
 		    struct fault *fault)
 {
 	struct dm_map *map = dm_map_new(maps, device->uuid);
@@ -39,23 +39,23 @@ static int find_map(struct dm_maps *maps, const struct dm_control_device *device
 	return result;
 }
 
-static int find_maps(struct dm_maps *maps, struct fault *fault)
+static int add_preexisting_maps(struct dm_maps *maps, struct fault *fault)
 {
 	struct dm_control_list list = { 0 };
 	cleanup(freep) char *buffer = NULL;
 	struct dm_control_device device;
-	struct device looked;
+	struct device shared_valid;
 	int result = dm_control_list(maps->control_fd, &list, fault);
 
 	if (result < 0)
 		return result;
 	buffer = list.buffer;
 	while (result == 0 && dm_control_list_next(&list, &device)) {
-		if (!device.uuid_told &&
-		    dm_control_look(maps->control_fd, NULL, device.name, &looked, NULL) == 0)
-			device.uuid = looked.uuid;
-		if (dm_map_identity(device.uuid))
-			result = find_map(maps, &device, fault);
+		if (!device.uuid_reported &&
+		    dm_control_status(maps->control_fd, NULL, device.name, &shared_valid, NULL) == 0)
+			device.uuid = shared_valid.uuid;
+		if (dm_uuid_wwid(device.uuid))
+			result = add_preexisting_map(maps, &device, fault);
 	}
 	return result;
 }
@@ -67,14 +67,14 @@ void dm_maps_visit_found(const struct dm_maps *maps,
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if (map->kernel.found_name[0] && (map->wish.name || (map->kernel.device.exists && !map->removal.wanted)))
-			visit(owner, map->kernel.found_name, dm_map_identity(map->uuid));
+		if (map->kernel.found_name[0] && (map->desired.name || (map->kernel.device.exists && !map->removal.wanted)))
+			visit(owner, map->kernel.found_name, dm_uuid_wwid(map->uuid));
 }
 
 bool dm_maps_found_table(const struct dm_maps *maps, const char *identity, uint64_t *size_sectors,
 			 bool *read_only)
 {
-	const struct dm_map *map = dm_map_found(maps, identity);
+	const struct dm_map *map = dm_map_find_preexisting(maps, identity);
 
 	if (!map || !map->kernel.table)
 		return false;
@@ -99,7 +99,7 @@ static struct dm_maps *new_maps(struct sd_event *event, const char *prefix,
 	maps->control_fd = -1;
 	snprintf(maps->prefix, sizeof(maps->prefix), "%s", prefix);
 	list_init(&maps->all);
-	list_init(&maps->news);
+	list_init(&maps->callbacks);
 	for (size_t i = 0; i < DM_MAPS_BUCKETS; i++) {
 		list_init(&maps->by_handle[i]);
 		list_init(&maps->by_id[i]);
@@ -118,8 +118,8 @@ static void free_maps(struct list *nodes)
 /* Free the removed maps whose removed() callback is still pending. */
 static void free_removed(struct dm_maps *maps)
 {
-	while (!list_empty(&maps->news))
-		dm_map_free(list_first(&maps->news, struct dm_map, news.node));
+	while (!list_empty(&maps->callbacks))
+		dm_map_free(list_first(&maps->callbacks, struct dm_map, callbacks.node));
 }
 
 void dm_maps_close(struct dm_maps *maps)
@@ -129,7 +129,7 @@ void dm_maps_close(struct dm_maps *maps)
 	maps->closing = true;
 	pool_free(maps->reader, CLOSE_WAIT_MS);
 	pool_free(maps->executor, CLOSE_WAIT_MS);
-	lane_free(maps->lane);
+	message_thread_free(maps->lane);
 	watch_close(maps->watch);
 	free_maps(&maps->all);
 	free_removed(maps);
@@ -149,7 +149,7 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 {
 	cleanup(maps_freep) struct dm_maps *maps = new_maps(event, prefix, events, owner);
 
-	assert(dm_map_identity(prefix));
+	assert(dm_uuid_wwid(prefix));
 	if (!maps)
 		return fault_set(fault, -ENOMEM, "no memory for maps");
 	device_start();
@@ -157,12 +157,12 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 	if (maps->control_fd < 0)
 		return maps->control_fd;
 	/* Start watching before reading the maps, so that no event is missed. */
-	if (news_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
+	if (callbacks_open(maps, fault) < 0 || watch_open(maps, &maps->watch, fault) < 0 ||
 	    pool_new(event, CHANGES_MAX, false, &maps->executor, fault) < 0 ||
 	    pool_new(event, 1, false, &maps->reader, fault) < 0 ||
-	    lane_new(event, dm_map_on_message, maps, &maps->lane, fault) < 0 ||
+	    message_thread_new(event, dm_map_on_message, maps, &maps->lane, fault) < 0 ||
 	    no_path_new(event, dm_map_on_expired, maps, &maps->no_path, fault) < 0 ||
-	    find_maps(maps, fault) < 0)
+	    add_preexisting_maps(maps, fault) < 0)
 		return fault->code;
 	*out = take(maps);
 	return 0;
@@ -170,7 +170,7 @@ int dm_maps_open(struct sd_event *event, const char *prefix, const struct dm_map
 
 /* ---- publishing ---- */
 
-static int check(const struct dm_maps_config *config, struct fault *fault)
+static int check_config(const struct dm_maps_config *config, struct fault *fault)
 {
 	if (config->path_count > POLICY_PATHS_MAX)
 		return fault_set(fault, -EINVAL, "map %s: %zu paths, at most %d can be",
@@ -193,14 +193,14 @@ static int check(const struct dm_maps_config *config, struct fault *fault)
 	return 0;
 }
 
-static int make_map(struct dm_maps *maps, const struct dm_maps_config *config, struct dm_map **out,
+static int create_map(struct dm_maps *maps, const struct dm_maps_config *config, struct dm_map **out,
 		    struct fault *fault)
 {
-	struct dm_map *map = dm_map_found(maps, config->identity), *other;
+	struct dm_map *map = dm_map_find_preexisting(maps, config->identity), *other;
 	char uuid[DM_UUID_MAX];
 
 	if (map) {
-		dm_map_number(map, config->map_id);
+		dm_map_set_id(map, config->map_id);
 		*out = map;
 		return 0;
 	}
@@ -208,37 +208,37 @@ static int make_map(struct dm_maps *maps, const struct dm_maps_config *config, s
 	other = dm_map_by_uuid(maps, uuid);
 	if (other && !other->removal.wanted)
 		return fault_set(fault, -EEXIST, "map %s: its identity %s is that of map %s",
-				 config->name, config->identity, other->wish.name);
+				 config->name, config->identity, other->desired.name);
 	if (other)
 		other->removal.superseded = true;
 	map = dm_map_new(maps, uuid);
 	if (!map)
 		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
-	dm_map_number(map, config->map_id);
+	dm_map_set_id(map, config->map_id);
 	*out = map;
 	return 0;
 }
 
 /* On the first publication, report the no-path state that the map already has. */
-static void tell_found(struct dm_map *map)
+static void report_initial_state(struct dm_map *map)
 {
-	map->news.starved = map->outage.starved;
-	map->news.expired = map->outage.expired;
-	news_add(map);
+	map->callbacks.starved = map->outage.starved;
+	map->callbacks.expired = map->outage.expired;
+	callbacks_schedule(map);
 }
 
 int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, struct fault *fault)
 {
 	struct dm_map *map = dm_map_by_id(maps, config->map_id);
-	bool was_published, anew = false;
-	int result = check(config, fault);
+	bool was_published, changed = false;
+	int result = check_config(config, fault);
 
 	if (result == 0 && !map)
-		result = make_map(maps, config, &map, fault);
+		result = create_map(maps, config, &map, fault);
 	if (result < 0)
 		return result;
-	was_published = map->wish.name != NULL;
-	if (dm_map_wish_take(map, config, &anew) < 0) {
+	was_published = map->desired.name != NULL;
+	if (dm_map_desired_set(map, config, &changed) < 0) {
 		/* Keep a pre-existing map, but remove its ID. */
 		if (!was_published && map->kernel.locked)
 			list_remove(&map->by_id);
@@ -246,13 +246,13 @@ int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, s
 			dm_map_free(map);
 		return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
 	}
-	if (anew) {
+	if (changed) {
 		map->work.failures = 0;
 		map->work.retry_ms = 0;
 		map->work.last_ms = dm_maps_now_ms(maps);
 	}
 	if (!was_published)
-		tell_found(map);
+		report_initial_state(map);
 	map->work.switched_to = 0;
 	/*
 	 * The kernel sends no event when a map is opened, so reread the status on each publication.
@@ -265,47 +265,47 @@ int dm_maps_publish(struct dm_maps *maps, const struct dm_maps_config *config, s
 void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_path no_path,
 		    uint32_t timeout_ms)
 {
-	struct dm_map *map = dm_map_found(maps, identity);
+	struct dm_map *map = dm_map_find_preexisting(maps, identity);
 
 	if (!map)
 		return;
-	if (no_path != map->wish.no_path && no_path != PLANE_NO_PATH_FAIL)
+	if (no_path != map->desired.no_path && no_path != PLANE_NO_PATH_FAIL)
 		dm_map_queue_again(map);
-	map->wish.no_path = no_path;
-	map->wish.no_path_timeout_ms = timeout_ms;
+	map->desired.no_path = no_path;
+	map->desired.no_path_timeout_ms = timeout_ms;
 	dm_map_update(map);
 }
 
-static void take_others(struct dm_map *map, const dev_t *others, size_t count)
+static void set_other_disks(struct dm_map *map, const dev_t *others, size_t count)
 {
 	dev_t *copy = dm_copy_devices(others, count);
 
 	if (count > 0 && !copy)
 		return;
-	free(map->wish.others);
-	map->wish.others = copy;
-	map->wish.other_count = count;
-	map->work.want_others = true;
+	free(map->desired.others);
+	map->desired.others = copy;
+	map->desired.other_count = count;
+	map->work.want_user_check = true;
 }
 
-void dm_maps_look(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count)
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count)
 {
 	struct dm_map *map = dm_map_by_id(maps, map_id);
 
 	if (!map)
 		return;
 	if (!map->kernel.device.exists) {
-		map->news.users = true;
-		news_add(map);
+		map->callbacks.users = true;
+		callbacks_schedule(map);
 		return;
 	}
-	map->work.tell_users = true;
+	map->work.report_users = true;
 	/*
 	 * Only the table shows whether the map queues, and another program may have changed that.
 	 */
 	map->work.reread = true;
-	take_others(map, others, other_count);
-	dm_map_look(map);
+	set_other_disks(map, others, other_count);
+	dm_map_refresh_status(map);
 }
 
 void dm_maps_remove(struct dm_maps *maps, uint32_t map_id, bool force)
@@ -344,8 +344,8 @@ static bool withdraw(struct dm_map *map, const dev_t *sorted, size_t count)
 {
 	bool any = false;
 
-	for (size_t i = 0; i < map->wish.path_count; i++) {
-		struct dm_map_path *path = &map->wish.paths[i];
+	for (size_t i = 0; i < map->desired.path_count; i++) {
+		struct dm_map_path *path = &map->desired.paths[i];
 
 		if (!bsearch(&path->published.device, sorted, count, sizeof(dev_t),
 			     compare_devices))
@@ -384,21 +384,21 @@ void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device)
 		dm_map_update(map);
 }
 
-static void forget_path(struct dm_map *map, const struct dm_map_path *path)
+static void remove_path(struct dm_map *map, const struct dm_map_path *path)
 {
-	struct dm_map_wish *wish = &map->wish;
-	const size_t at = (size_t)(path - wish->paths);
+	struct dm_map_desired *desired = &map->desired;
+	const size_t at = (size_t)(path - desired->paths);
 
-	wish->path_count--;
-	memmove(&wish->paths[at], &wish->paths[at + 1],
-		(wish->path_count - at) * sizeof(wish->paths[0]));
+	desired->path_count--;
+	memmove(&desired->paths[at], &desired->paths[at + 1],
+		(desired->path_count - at) * sizeof(desired->paths[0]));
 	map->work.urgent = true;
 	map->work.failures = 0; /* this may have been the skipped path */
 	map->work.retry_ms = 0;
 	dm_map_update(map);
 }
 
-static bool names(const struct dm_table *table, dev_t device)
+static bool table_has_device(const struct dm_table *table, dev_t device)
 {
 	return table && dm_table_find(table, device);
 }
@@ -407,11 +407,11 @@ static bool names(const struct dm_table *table, dev_t device)
  * Force the removal of an abandoned pre-existing map once all its disks are gone. Nothing else
  * would publish or remove it, and its I/O would wait for as long as the map queues.
  */
-static void end_orphan(struct dm_map *map, dev_t gone)
+static void remove_if_orphaned(struct dm_map *map, dev_t gone)
 {
 	const struct dm_table *table = map->kernel.table;
 
-	if (map->wish.name || !map->kernel.given_up || map->removal.wanted || !table)
+	if (map->desired.name || !map->kernel.given_up || map->removal.wanted || !table)
 		return;
 	for (size_t i = 0; i < table->path_count; i++)
 		if (table->paths[i].device != gone && !holder_is_gone(table->paths[i].device))
@@ -419,28 +419,28 @@ static void end_orphan(struct dm_map *map, dev_t gone)
 	map->removal = (struct dm_map_removal){ .wanted = true, .force = true };
 }
 
-void dm_maps_give_up(struct dm_maps *maps, const char *identity)
+void dm_maps_abandon(struct dm_maps *maps, const char *identity)
 {
-	struct dm_map *map = dm_map_found(maps, identity);
+	struct dm_map *map = dm_map_find_preexisting(maps, identity);
 
 	if (!map)
 		return;
 	map->kernel.given_up = true;
-	end_orphan(map, 0);
+	remove_if_orphaned(map, 0);
 	dm_map_update(map);
 }
 
-void dm_maps_forget_device(struct dm_maps *maps, dev_t device)
+void dm_maps_device_removed(struct dm_maps *maps, dev_t device)
 {
 	struct dm_map *map, *after;
 
 	list_for_each_safe(map, after, &maps->all, node) {
-		const struct dm_map_path *path = dm_map_wish_path(map, device);
+		const struct dm_map_path *path = dm_map_desired_path(map, device);
 
 		if (path) {
-			forget_path(map, path);
-		} else if (names(map->kernel.table, device)) {
-			end_orphan(map, device);
+			remove_path(map, path);
+		} else if (table_has_device(map->kernel.table, device)) {
+			remove_if_orphaned(map, device);
 			map->work.urgent = true;
 			dm_map_update(map);
 		}
@@ -452,20 +452,20 @@ bool dm_maps_use_device(const struct dm_maps *maps, dev_t device)
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if ((map->wish.name && names(map->kernel.table, device)) ||
-		    dm_map_wish_path((struct dm_map *)map, device) ||
-		    names(map->work.loading, device))
+		if ((map->desired.name && table_has_device(map->kernel.table, device)) ||
+		    dm_map_desired_path((struct dm_map *)map, device) ||
+		    table_has_device(map->work.loading, device))
 			return true;
 	return false;
 }
 
-bool dm_maps_have(const struct dm_maps *maps, bool (*fits)(void *owner, dev_t device), void *owner)
+bool dm_maps_have(const struct dm_maps *maps, bool (*matches)(void *owner, dev_t device), void *owner)
 {
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
 		for (size_t i = 0; map->kernel.table && i < map->kernel.table->path_count; i++)
-			if (fits(owner, map->kernel.table->paths[i].device))
+			if (matches(owner, map->kernel.table->paths[i].device))
 				return true;
 	return false;
 }
@@ -474,7 +474,7 @@ bool dm_maps_has_device(const struct dm_maps *maps, uint32_t map_id, dev_t devic
 {
 	const struct dm_map *map = dm_map_by_id(maps, map_id);
 
-	return map && names(map->kernel.table, device);
+	return map && table_has_device(map->kernel.table, device);
 }
 
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
@@ -482,8 +482,8 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 	const struct dm_map *map;
 
 	list_for_each(map, &maps->all, node)
-		if (map->kernel.found_name[0] && names(map->kernel.table, device))
-			return dm_map_identity(map->uuid);
+		if (map->kernel.found_name[0] && table_has_device(map->kernel.table, device))
+			return dm_uuid_wwid(map->uuid);
 	return NULL;
 }
 
@@ -495,7 +495,7 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 	list_for_each(map, &maps->all, node) {
 		const struct dm_table *table = map->kernel.table;
 
-		if (!names(table, device))
+		if (!table_has_device(table, device))
 			continue;
 		for (size_t i = 0; i < table->path_count; i++)
 			if (table->paths[i].active && !(is_down && is_down(owner, table->paths[i].device)))
@@ -539,7 +539,7 @@ static bool is_user(void *owner, const char *uuid)
 	if (!map)
 		return true;
 	search->mapped = true;
-	if (map->wish.name)
+	if (map->desired.name)
 		return false;
 	known = map->kernel.stats_at_ms >= search->since_ms;
 	if (known && map->kernel.users == 0)
@@ -593,8 +593,8 @@ bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map
 		.queued = map->outage.starved ? stats->inflight : 0,
 		.ios = stats->reads + stats->writes + stats->others,
 	};
-	for (size_t i = 0; i < map->wish.path_count; i++)
-		out->retries += map->wish.paths[i].fail_count;
+	for (size_t i = 0; i < map->desired.path_count; i++)
+		out->retries += map->desired.paths[i].fail_count;
 	return true;
 }
 
@@ -606,8 +606,8 @@ bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t pa
 	if (!map)
 		return false;
 	refresh(map);
-	for (size_t i = 0; i < map->wish.path_count; i++) {
-		const struct dm_map_path *path = &map->wish.paths[i];
+	for (size_t i = 0; i < map->desired.path_count; i++) {
+		const struct dm_map_path *path = &map->desired.paths[i];
 		const struct block_stats *stats = &path->stats;
 
 		if (path->published.path_id != path_id)
@@ -641,7 +641,7 @@ void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32])
  * Return true if the udev database @entry belongs to a previous disk with this device number. Our
  * udev rule stores the kernel's diskseq (Linux 5.15) in the entry.
  */
-static bool tells_of_another_disk(const char *entry, dev_t device)
+static bool udev_entry_is_stale(const char *entry, dev_t device)
 {
 	const char *line = strstr(entry, "\nE:PATHD_DISKSEQ=");
 	char path[64], text[32];
@@ -658,25 +658,25 @@ static bool tells_of_another_disk(const char *entry, dev_t device)
  * device, udev deletes that entry first and the links afterwards. The creation time is unknown for
  * a map that a previous daemon created.
  */
-static bool is_of_before(const struct dm_map *map, const char *node)
+static bool node_is_stale(const struct dm_map *map, const char *node)
 {
 	const dev_t device = map->kernel.device.device;
-	unsigned long long met_us;
+	unsigned long long initialized_us;
 	char path[64], text[4096];
 	const char *line;
 	struct stat link;
 
-	if (dm_maps_now_ms(map->maps) > map->kernel.making_ms + OLD_NODE_MS &&
+	if (dm_maps_now_ms(map->maps) > map->kernel.create_start_ms + OLD_NODE_MS &&
 	    access("/run/udev/queue", F_OK) < 0)
 		return false;
 	snprintf(path, sizeof(path), "/run/udev/data/b%u:%u", major(device), minor(device));
 	if (text_file_read(AT_FDCWD, path, text, sizeof(text)) < 0)
 		return lstat(node, &link) < 0 || S_ISLNK(link.st_mode);
-	if (tells_of_another_disk(text, device))
+	if (udev_entry_is_stale(text, device))
 		return true;
 	line = strstr(text, "\nI:");
-	return line && sscanf(line, "\nI:%llu", &met_us) == 1 &&
-	       met_us / 1000 < map->kernel.making_ms;
+	return line && sscanf(line, "\nI:%llu", &initialized_us) == 1 &&
+	       initialized_us / 1000 < map->kernel.create_start_ms;
 }
 
 /*
@@ -687,9 +687,9 @@ static bool awaits_path(const struct dm_map *map)
 {
 	if (map->work.failures > 0 || !map->kernel.table)
 		return false;
-	for (size_t i = 0; i < map->wish.path_count; i++)
-		if (dm_map_path_carries(&map->wish.paths[i]) &&
-		    !dm_table_find(map->kernel.table, map->wish.paths[i].published.device))
+	for (size_t i = 0; i < map->desired.path_count; i++)
+		if (dm_map_path_is_active(&map->desired.paths[i]) &&
+		    !dm_table_find(map->kernel.table, map->desired.paths[i].published.device))
 			return true;
 	return false;
 }
@@ -700,13 +700,13 @@ bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id)
 	char path[DM_NAME_MAX + 16];
 	struct stat node;
 
-	if (!map || !map->kernel.device.exists || !map->wish.name || awaits_path(map))
+	if (!map || !map->kernel.device.exists || !map->desired.name || awaits_path(map))
 		return false;
-	snprintf(path, sizeof(path), "/dev/mapper/%s", map->wish.name);
+	snprintf(path, sizeof(path), "/dev/mapper/%s", map->desired.name);
 	/*
 	 * Keep this order: a link that exists after udev has processed the device belongs to the
 	 * device.
 	 */
-	return !is_of_before(map, path) && stat(path, &node) == 0 && S_ISBLK(node.st_mode) &&
+	return !node_is_stale(map, path) && stat(path, &node) == 0 && S_ISBLK(node.st_mode) &&
 	       node.st_rdev == map->kernel.device.device;
 }

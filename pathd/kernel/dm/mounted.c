@@ -48,15 +48,15 @@ static bool is_swap(const char *line, dev_t device, char *text, size_t size)
 }
 
 static bool find_line(const char *path, dev_t device, char *text, size_t size,
-		      bool (*fits)(const char *line, dev_t device, char *text, size_t size))
+		      bool (*matches)(const char *line, dev_t device, char *text, size_t size))
 {
 	FILE *file = fopen(path, "re");
-	size_t room = 0;
+	size_t capacity = 0;
 	char *line = NULL;
 	bool found = false;
 
-	while (file && !found && getline(&line, &room, file) > 0)
-		found = fits(line, device, text, size);
+	while (file && !found && getline(&line, &capacity, file) > 0)
+		found = matches(line, device, text, size);
 	free(line);
 	if (file)
 		fclose(file);
@@ -86,7 +86,7 @@ static bool find_btrfs(dev_t device, char *text, size_t size)
 /* A loop device does not open its backing device exclusively, so the kernel allows other users. */
 static bool find_loop(dev_t device, char *text, size_t size)
 {
-	static const char folder[] = "/sys/block/";
+	static const char directory[] = "/sys/block/";
 	char node[256];
 	bool found = false;
 	glob_t all;
@@ -94,7 +94,7 @@ static bool find_loop(dev_t device, char *text, size_t size)
 	if (glob("/sys/block/loop*/loop/backing_file", 0, NULL, &all) != 0)
 		return false;
 	for (size_t i = 0; i < all.gl_pathc && !found; i++) {
-		const char *name = all.gl_pathv[i] + strlen(folder);
+		const char *name = all.gl_pathv[i] + strlen(directory);
 
 		found = text_file_line(AT_FDCWD, all.gl_pathv[i], node, sizeof(node)) > 0 && is_node(node, device);
 		snprintf(text, size, "used by %.*s", (int)strcspn(name, "/"), name);

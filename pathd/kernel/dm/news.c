@@ -8,25 +8,25 @@
 #include "base/cleanup.h"
 #include "state/turn.h"
 
-void news_add(struct dm_map *map)
+void callbacks_schedule(struct dm_map *map)
 {
 	/* The owner does not know a map until it has published it. */
-	if (!map->wish.name && !map->news.removed)
+	if (!map->desired.name && !map->callbacks.removed)
 		return;
-	list_remove(&map->news.node);
-	list_append(&map->maps->news, &map->news.node);
+	list_remove(&map->callbacks.node);
+	list_append(&map->maps->callbacks, &map->callbacks.node);
 	sd_event_source_set_enabled(map->maps->tell, SD_EVENT_ONESHOT);
 }
 
 /*
  * The callback may publish the map, which replaces the paths, so restart the scan after each call.
  */
-static void tell_paths(struct dm_map *map, const struct dm_maps_events *events, void *owner)
+static void report_failed_paths(struct dm_map *map, const struct dm_maps_events *events, void *owner)
 {
 	size_t i = 0;
 
-	while (i < map->wish.path_count) {
-		struct dm_map_path *path = &map->wish.paths[i];
+	while (i < map->desired.path_count) {
+		struct dm_map_path *path = &map->desired.paths[i];
 
 		if (!path->tell) {
 			i++;
@@ -38,7 +38,7 @@ static void tell_paths(struct dm_map *map, const struct dm_maps_events *events, 
 	}
 }
 
-static bool take_flag(bool *flag)
+static bool test_and_clear(bool *flag)
 {
 	const bool was = *flag;
 
@@ -46,65 +46,65 @@ static bool take_flag(bool *flag)
 	return was;
 }
 
-static void tell(struct dm_map *map)
+static void run_callbacks(struct dm_map *map)
 {
 	const struct dm_maps_events *events = map->maps->events;
 	void *owner = map->maps->owner;
-	struct dm_map_news *news = &map->news;
+	struct dm_map_callbacks *callbacks = &map->callbacks;
 
-	if (take_flag(&news->vanished))
+	if (test_and_clear(&callbacks->vanished))
 		events->vanished(owner, map->map_id);
-	if (take_flag(&news->paths))
-		tell_paths(map, events, owner);
-	if (take_flag(&news->starved))
+	if (test_and_clear(&callbacks->paths))
+		report_failed_paths(map, events, owner);
+	if (test_and_clear(&callbacks->starved))
 		events->starved(owner, map->map_id, map->outage.starved);
-	if (take_flag(&news->expired))
+	if (test_and_clear(&callbacks->expired))
 		events->expired(owner, map->map_id);
-	if (take_flag(&news->loaded))
+	if (test_and_clear(&callbacks->loaded))
 		events->loaded(owner, map->map_id);
-	if (take_flag(&news->users))
+	if (test_and_clear(&callbacks->users))
 		events->users(owner, map->map_id, map->kernel.users);
-	if (take_flag(&news->shared))
+	if (test_and_clear(&callbacks->shared))
 		events->shared(owner, map->map_id, &map->kernel.shared);
-	if (news->trouble.code < 0) {
-		const struct fault trouble = news->trouble;
+	if (callbacks->trouble.code < 0) {
+		const struct fault load_error = callbacks->trouble;
 
-		news->trouble.code = 0;
-		events->trouble(owner, map->map_id, &trouble);
+		callbacks->trouble.code = 0;
+		events->trouble(owner, map->map_id, &load_error);
 	}
-	if (take_flag(&news->kept)) {
-		const struct fault why = news->why_kept;
+	if (test_and_clear(&callbacks->kept)) {
+		const struct fault why = callbacks->remove_error;
 
 		events->kept(owner, map->map_id, &why);
 	}
 }
 
-static int on_tell(sd_event_source *source, int fd, uint32_t events, void *userdata)
+static int on_callbacks_pending(sd_event_source *source, int fd, uint32_t events, void *userdata)
 {
 	struct dm_maps *maps = userdata;
 
-	while (!list_empty(&maps->news)) {
-		struct dm_map *map = list_first(&maps->news, struct dm_map, news.node);
+	while (!list_empty(&maps->callbacks)) {
+		struct dm_map *map = list_first(&maps->callbacks, struct dm_map, callbacks.node);
 		const uint32_t map_id = map->map_id;
-		const bool published = map->wish.name != NULL;
+		const bool published = map->desired.name != NULL;
 
-		list_remove(&map->news.node);
-		if (map->news.removed) {
+		list_remove(&map->callbacks.node);
+		if (map->callbacks.removed) {
 			dm_map_free(map);
 			if (published)
 				maps->events->removed(maps->owner, map_id);
 		} else {
-			tell(map);
+			run_callbacks(map);
 		}
-		if (!list_empty(&maps->news) && loop_turn_over(maps->event))
+		if (!list_empty(&maps->callbacks) && time_slice_expired(maps->event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 	}
 	return 0;
 }
 
-int news_open(struct dm_maps *maps, struct fault *fault)
+int callbacks_open(struct dm_maps *maps, struct fault *fault)
 {
-	const int result = loop_add_work(maps->event, &maps->tell, on_tell, maps);
+	const int result = loop_add_work(maps->event, &maps->tell, on_callbacks_pending, maps);
 
 	if (result < 0)
 		return fault_set(fault, result, "cannot make an event source: %s",

@@ -13,21 +13,21 @@
 
 #include "control.h"
 
-#define AGAIN_MS 5 /* retry delay: a suspended map rejects messages */
+#define RETRY_MS 5 /* retry delay: a suspended map rejects messages */
 
 enum alarm_state {
 	ALARM_OFF,
 	ALARM_SET,     /* in ->set */
-	ALARM_RINGING, /* the thread is sending fail_if_no_path, without the lock */
-	ALARM_RECALLED, /* stopped or reset while firing; the thread undoes the message */
-	ALARM_RUNG,    /* in ->fired, waiting for the event loop */
+	ALARM_FIRING, /* the thread is sending fail_if_no_path, without the lock */
+	ALARM_CANCELLED, /* stopped or reset while firing; the thread undoes the message */
+	ALARM_FIRED,    /* in ->fired, waiting for the event loop */
 };
 
 struct no_path_alarm {
 	struct list node;
 	enum alarm_state state;
 	bool orphaned; /* the map is gone; the thread frees the alarm */
-	bool again;    /* set again, for ->at_ms, while in ALARM_CANCELLED */
+	bool rearm;    /* set again, for ->at_ms, while in ALARM_CANCELLED */
 	bool queues;   /* ALARM_CANCELLED: whether the map must queue afterwards */
 	uint64_t at_ms;
 	uint32_t handle;
@@ -39,15 +39,15 @@ struct no_path {
 	void *owner;
 	sd_event_source *source;
 	int control_fd;
-	int rung_fd; /* eventfd */
+	int fired_fd; /* eventfd */
 	bool running;
 	pthread_t thread;
 
 	pthread_mutex_t lock; /* protects all fields below and the alarms */
 	pthread_cond_t changed;
 	struct list set;
-	struct list rung;
-	bool ending;
+	struct list fired;
+	bool stopping;
 };
 
 static uint64_t now_ms(void)
@@ -75,11 +75,11 @@ static void set_alarm(struct no_path *no_path, struct no_path_alarm *alarm, uint
 	list_append(&no_path->set, &alarm->node);
 }
 
-static void tell_loop(struct no_path *no_path, struct no_path_alarm *alarm)
+static void notify_loop(struct no_path *no_path, struct no_path_alarm *alarm)
 {
-	alarm->state = ALARM_RUNG;
-	list_append(&no_path->rung, &alarm->node);
-	eventfd_write(no_path->rung_fd, 1);
+	alarm->state = ALARM_FIRED;
+	list_append(&no_path->fired, &alarm->node);
+	eventfd_write(no_path->fired_fd, 1);
 }
 
 static int send_text(struct no_path *no_path, const char *uuid, const char *text)
@@ -96,7 +96,7 @@ static int send_text(struct no_path *no_path, const char *uuid, const char *text
  * Handle an alarm that was cancelled while fail_if_no_path was being sent: a path came back at that
  * moment, or the map must stop queueing anyway. The requested state may change again meanwhile.
  */
-static void take_back(struct no_path *no_path, struct no_path_alarm *alarm)
+static void undo_firing(struct no_path *no_path, struct no_path_alarm *alarm)
 {
 	bool queues = false;
 
@@ -110,26 +110,26 @@ static void take_back(struct no_path *no_path, struct no_path_alarm *alarm)
 	}
 	if (alarm->orphaned)
 		free(alarm);
-	else if (alarm->again)
+	else if (alarm->rearm)
 		set_alarm(no_path, alarm, alarm->at_ms);
 	else
 		alarm->state = ALARM_OFF;
 }
 
-static void ring(struct no_path *no_path, struct no_path_alarm *alarm)
+static void fire_alarm(struct no_path *no_path, struct no_path_alarm *alarm)
 {
 	int result;
 
 	list_remove(&alarm->node);
-	alarm->state = ALARM_RINGING;
-	alarm->again = false;
+	alarm->state = ALARM_FIRING;
+	alarm->rearm = false;
 	result = send_text(no_path, alarm->uuid, "fail_if_no_path");
-	if (alarm->state == ALARM_RECALLED)
-		take_back(no_path, alarm);
+	if (alarm->state == ALARM_CANCELLED)
+		undo_firing(no_path, alarm);
 	else if (result == -EBUSY)
-		set_alarm(no_path, alarm, now_ms() + AGAIN_MS);
+		set_alarm(no_path, alarm, now_ms() + RETRY_MS);
 	else
-		tell_loop(no_path, alarm);
+		notify_loop(no_path, alarm);
 }
 
 static void *work(void *argument)
@@ -137,14 +137,14 @@ static void *work(void *argument)
 	struct no_path *no_path = argument;
 
 	pthread_mutex_lock(&no_path->lock);
-	while (!no_path->ending) {
+	while (!no_path->stopping) {
 		struct no_path_alarm *alarm = earliest(no_path);
 		struct timespec at;
 
 		if (!alarm) {
 			pthread_cond_wait(&no_path->changed, &no_path->lock);
 		} else if (alarm->at_ms <= now_ms()) {
-			ring(no_path, alarm);
+			fire_alarm(no_path, alarm);
 		} else {
 			at.tv_sec = (time_t)(alarm->at_ms / 1000);
 			at.tv_nsec = (long)(alarm->at_ms % 1000) * 1000000;
@@ -155,13 +155,13 @@ static void *work(void *argument)
 	return NULL;
 }
 
-static bool next_rung(struct no_path *no_path, uint32_t *handle)
+static bool next_fired(struct no_path *no_path, uint32_t *handle)
 {
 	struct no_path_alarm *alarm = NULL;
 
 	pthread_mutex_lock(&no_path->lock);
-	if (!list_empty(&no_path->rung)) {
-		alarm = list_first(&no_path->rung, struct no_path_alarm, node);
+	if (!list_empty(&no_path->fired)) {
+		alarm = list_first(&no_path->fired, struct no_path_alarm, node);
 		list_remove(&alarm->node);
 		alarm->state = ALARM_OFF;
 		*handle = alarm->handle;
@@ -170,14 +170,14 @@ static bool next_rung(struct no_path *no_path, uint32_t *handle)
 	return alarm != NULL;
 }
 
-static int on_rung(sd_event_source *source, int fd, uint32_t events, void *userdata)
+static int on_fired(sd_event_source *source, int fd, uint32_t events, void *userdata)
 {
 	struct no_path *no_path = userdata;
 	eventfd_t count;
 	uint32_t handle;
 
 	eventfd_read(fd, &count);
-	while (next_rung(no_path, &handle))
+	while (next_fired(no_path, &handle))
 		no_path->expired(no_path->owner, handle);
 	return 0;
 }
@@ -198,9 +198,9 @@ struct no_path_alarm *no_path_alarm_new(struct no_path *no_path, uint32_t handle
 void no_path_alarm_set(struct no_path *no_path, struct no_path_alarm *alarm, uint64_t at_ms)
 {
 	pthread_mutex_lock(&no_path->lock);
-	if (alarm->state == ALARM_RINGING || alarm->state == ALARM_RECALLED) {
-		alarm->state = ALARM_RECALLED;
-		alarm->again = true;
+	if (alarm->state == ALARM_FIRING || alarm->state == ALARM_CANCELLED) {
+		alarm->state = ALARM_CANCELLED;
+		alarm->rearm = true;
 		alarm->queues = true;
 		alarm->at_ms = at_ms;
 	} else {
@@ -214,9 +214,9 @@ void no_path_alarm_set(struct no_path *no_path, struct no_path_alarm *alarm, uin
 /* The caller holds the lock. */
 static void stop_alarm(struct no_path_alarm *alarm, bool queues)
 {
-	alarm->again = false;
-	if (alarm->state == ALARM_RINGING || alarm->state == ALARM_RECALLED) {
-		alarm->state = ALARM_RECALLED;
+	alarm->rearm = false;
+	if (alarm->state == ALARM_FIRING || alarm->state == ALARM_CANCELLED) {
+		alarm->state = ALARM_CANCELLED;
 		alarm->queues = queues;
 		return;
 	}
@@ -236,7 +236,7 @@ void no_path_alarm_free(struct no_path *no_path, struct no_path_alarm *alarm)
 	if (!alarm)
 		return;
 	pthread_mutex_lock(&no_path->lock);
-	stop_alarm(alarm, alarm->state == ALARM_RECALLED && alarm->queues);
+	stop_alarm(alarm, alarm->state == ALARM_CANCELLED && alarm->queues);
 	alarm->orphaned = true;
 	if (alarm->state == ALARM_OFF)
 		free(alarm);
@@ -249,14 +249,14 @@ void no_path_free(struct no_path *no_path)
 		return;
 	if (no_path->running) {
 		pthread_mutex_lock(&no_path->lock);
-		no_path->ending = true;
+		no_path->stopping = true;
 		pthread_cond_signal(&no_path->changed);
 		pthread_mutex_unlock(&no_path->lock);
 		pthread_join(no_path->thread, NULL);
 	}
 	sd_event_source_disable_unref(no_path->source);
 	closep(&no_path->control_fd);
-	closep(&no_path->rung_fd);
+	closep(&no_path->fired_fd);
 	pthread_cond_destroy(&no_path->changed);
 	pthread_mutex_destroy(&no_path->lock);
 	free(no_path);
@@ -277,9 +277,9 @@ static struct no_path *new_no_path(no_path_expired expired, void *owner)
 	no_path->expired = expired;
 	no_path->owner = owner;
 	no_path->control_fd = -1;
-	no_path->rung_fd = -1;
+	no_path->fired_fd = -1;
 	list_init(&no_path->set);
-	list_init(&no_path->rung);
+	list_init(&no_path->fired);
 	pthread_mutex_init(&no_path->lock, NULL);
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
@@ -299,10 +299,10 @@ int no_path_new(struct sd_event *event, no_path_expired expired, void *owner,
 	no_path->control_fd = dm_control_open(fault);
 	if (no_path->control_fd < 0)
 		return no_path->control_fd;
-	no_path->rung_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (no_path->rung_fd < 0)
+	no_path->fired_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (no_path->fired_fd < 0)
 		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
-	result = sd_event_add_io(event, &no_path->source, no_path->rung_fd, EPOLLIN, on_rung,
+	result = sd_event_add_io(event, &no_path->source, no_path->fired_fd, EPOLLIN, on_fired,
 				 no_path);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch the no-path timer: %s",

@@ -16,7 +16,7 @@
 
 struct words {
 	const char *at;
-	bool broken; /* a word was missing, too long, or not the expected number */
+	bool invalid; /* a word was missing, too long, or not the expected number */
 };
 
 static void next_word(struct words *words, char word[WORD_MAX])
@@ -26,7 +26,7 @@ static void next_word(struct words *words, char word[WORD_MAX])
 	words->at += strspn(words->at, " ");
 	length = strcspn(words->at, " ");
 	if (length == 0 || length >= WORD_MAX) {
-		words->broken = true;
+		words->invalid = true;
 		length = 0;
 	}
 	memcpy(word, words->at, length);
@@ -34,7 +34,7 @@ static void next_word(struct words *words, char word[WORD_MAX])
 	words->at += length;
 }
 
-static uint64_t next_number(struct words *words, uint64_t most)
+static uint64_t next_number(struct words *words, uint64_t max)
 {
 	char word[WORD_MAX];
 	char *end;
@@ -42,13 +42,13 @@ static uint64_t next_number(struct words *words, uint64_t most)
 
 	next_word(words, word);
 	if (word[0] < '0' || word[0] > '9') {
-		words->broken = true;
+		words->invalid = true;
 		return 0;
 	}
 	errno = 0;
 	number = strtoull(word, &end, 10);
-	if (*end || errno || number > most) {
-		words->broken = true;
+	if (*end || errno || number > max) {
+		words->invalid = true;
 		return 0;
 	}
 	return number;
@@ -63,13 +63,13 @@ static dev_t next_device(struct words *words)
 	next_word(words, word);
 	high = strtoul(word, &end, 10);
 	if (word[0] < '0' || word[0] > '9' || *end != ':' || end[1] < '0' || end[1] > '9') {
-		words->broken = true;
+		words->invalid = true;
 		return 0;
 	}
 	low = strtoul(end + 1, &end, 10);
 	/* The kernel's dev_t has a 12-bit major and a 20-bit minor number. */
 	if (*end || high >= 1UL << 12 || low >= 1UL << 20) {
-		words->broken = true;
+		words->invalid = true;
 		return 0;
 	}
 	return makedev(high, low);
@@ -79,7 +79,7 @@ static void skip_words(struct words *words, uint64_t count)
 {
 	char word[WORD_MAX];
 
-	while (count-- > 0 && !words->broken)
+	while (count-- > 0 && !words->invalid)
 		next_word(words, word);
 }
 
@@ -104,7 +104,7 @@ static void parse_features(struct words *words, struct dm_table *table)
 	uint64_t left = next_number(words, 8);
 	char word[WORD_MAX];
 
-	while (left > 0 && !words->broken) {
+	while (left > 0 && !words->invalid) {
 		next_word(words, word);
 		left--;
 		if (strcmp(word, "queue_if_no_path") == 0) {
@@ -121,7 +121,7 @@ static void parse_features(struct words *words, struct dm_table *table)
 	}
 }
 
-static void take_selector(struct draft *draft, const char *name, uint64_t arguments)
+static void set_selector(struct draft *draft, const char *name, uint64_t arguments)
 {
 	struct dm_table *table = draft->table;
 
@@ -138,17 +138,17 @@ static void parse_path(struct words *words, struct draft *draft, uint64_t argume
 	char arguments[DM_PATH_ARGS_MAX] = "", word[WORD_MAX];
 	size_t length = 0;
 
-	for (uint64_t i = 0; i < argument_count && !words->broken; i++) {
-		const size_t room = sizeof(arguments) - length;
+	for (uint64_t i = 0; i < argument_count && !words->invalid; i++) {
+		const size_t space = sizeof(arguments) - length;
 
 		next_word(words, word);
-		if (strlen(word) + 1 < room)
-			length += (size_t)snprintf(arguments + length, room, "%s%s",
+		if (strlen(word) + 1 < space)
+			length += (size_t)snprintf(arguments + length, space, "%s%s",
 						   length ? " " : "", word);
 		else
 			table->plain = false;
 	}
-	if (words->broken)
+	if (words->invalid)
 		return;
 	if (table->path_count == POLICY_PATHS_MAX) {
 		draft->too_big = true;
@@ -173,12 +173,12 @@ static void parse_group(struct words *words, struct draft *draft)
 	next_word(words, name);
 	arguments = next_number(words, COUNT_MAX);
 	skip_words(words, arguments);
-	take_selector(draft, name, arguments);
+	set_selector(draft, name, arguments);
 	paths = next_number(words, COUNT_MAX);
 	path_arguments = next_number(words, COUNT_MAX);
 	if (paths == 0)
-		words->broken = true;
-	for (uint64_t i = 0; i < paths && !words->broken; i++)
+		words->invalid = true;
+	for (uint64_t i = 0; i < paths && !words->invalid; i++)
 		parse_path(words, draft, path_arguments);
 	draft->table->group_count++;
 }
@@ -192,8 +192,8 @@ static void parse_target(struct words *words, struct draft *draft)
 	groups = next_number(words, COUNT_MAX);
 	current = next_number(words, groups);
 	if ((groups == 0) != (current == 0))
-		words->broken = true;
-	for (uint64_t i = 0; i < groups && !words->broken; i++)
+		words->invalid = true;
+	for (uint64_t i = 0; i < groups && !words->invalid; i++)
 		parse_group(words, draft);
 	draft->table->current = current ? (uint32_t)current - 1 : 0;
 }
@@ -216,7 +216,7 @@ int dm_table_parse(uint64_t size_sectors, const char *text, struct dm_table **ou
 	table->size_sectors = size_sectors;
 	table->plain = true;
 	parse_target(&words, &draft);
-	if (words.broken || !at_end(&words))
+	if (words.invalid || !at_end(&words))
 		return fault_set(fault, -EINVAL, "not a multipath table: %.200s", text);
 	if (draft.too_big)
 		return fault_set(fault, -E2BIG, "a table of more than %u paths", POLICY_PATHS_MAX);
@@ -238,7 +238,7 @@ static void parse_path_status(struct words *words, struct dm_table_path *path, u
 
 	next_word(words, word);
 	if (device != path->device || (strcmp(word, "A") != 0 && strcmp(word, "F") != 0)) {
-		words->broken = true;
+		words->invalid = true;
 		return;
 	}
 	path->active = word[0] == 'A';
@@ -261,13 +261,13 @@ static void parse_group_status(struct words *words, struct dm_table *table, uint
 
 	next_word(words, word);
 	if (strlen(word) != 1 || !strchr("ADE", word[0]))
-		words->broken = true;
+		words->invalid = true;
 	skip_words(words, next_number(words, COUNT_MAX));
 	paths = next_number(words, COUNT_MAX);
 	arguments = next_number(words, COUNT_MAX);
-	for (uint64_t i = 0; i < paths && !words->broken; i++) {
+	for (uint64_t i = 0; i < paths && !words->invalid; i++) {
 		if (*path == table->path_count || table->paths[*path].group != group) {
-			words->broken = true;
+			words->invalid = true;
 			return;
 		}
 		parse_path_status(words, &table->paths[(*path)++], arguments);
@@ -290,10 +290,10 @@ int dm_status_apply(struct dm_table *table, const char *text, struct fault *faul
 	groups = next_number(&words, COUNT_MAX);
 	current = next_number(&words, groups);
 	if (groups != draft->group_count || (groups == 0) != (current == 0))
-		words.broken = true;
-	for (uint32_t i = 0; i < groups && !words.broken; i++)
+		words.invalid = true;
+	for (uint32_t i = 0; i < groups && !words.invalid; i++)
 		parse_group_status(&words, draft, i, &path);
-	if (words.broken || path != draft->path_count || !at_end(&words))
+	if (words.invalid || path != draft->path_count || !at_end(&words))
 		return fault_set(fault, -EINVAL, "not the status of this table: %.200s", text);
 	draft->current = current ? (uint32_t)current - 1 : 0;
 	memcpy(table, draft, bytes);

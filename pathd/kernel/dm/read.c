@@ -17,13 +17,13 @@ struct reader {
 	struct fault *fault;
 };
 
-static int read_status(struct reader *reader, struct dm_table *table, bool *fits)
+static int read_status(struct reader *reader, struct dm_table *table, bool *matches)
 {
 	struct dm_control_target *target = reader->target;
 	const int result = dm_control_target(reader->control_fd, reader->uuid, false,
 					     reader->device, target, reader->fault);
 
-	*fits = result == 0 && target->is_multipath &&
+	*matches = result == 0 && target->is_multipath &&
 		target->size_sectors == table->size_sectors &&
 		dm_status_apply(table, target->text, NULL) == 0;
 	return result;
@@ -44,16 +44,16 @@ static int read_table(struct reader *reader, struct dm_table **table)
 
 static int read_both(struct reader *reader, struct dm_table **table)
 {
-	bool fits = false;
+	bool matches = false;
 	int result = 0;
 
 	if (*table)
-		result = read_status(reader, *table, &fits);
-	for (unsigned int tries = 0; tries < TRIES && result == 0 && !fits; tries++) {
+		result = read_status(reader, *table, &matches);
+	for (unsigned int tries = 0; tries < TRIES && result == 0 && !matches; tries++) {
 		result = read_table(reader, table);
 		if (result < 0 || !*table)
 			return result;
-		result = read_status(reader, *table, &fits);
+		result = read_status(reader, *table, &matches);
 	}
 	if (*table)
 		(*table)->read_only = reader->device->read_only;

@@ -40,7 +40,7 @@ static void add_group(struct dm_table *table, const struct dm_maps_config *confi
 			.sequence = path->sequence,
 			.group = table->group_count,
 			.active = path->usable,
-			.unproven = !path->usable && !path->away,
+			.unverified = !path->usable && !path->away,
 		};
 	}
 	table->group_count++;

@@ -17,7 +17,7 @@
 #include "manager/timer.h"
 #include "state/turn.h"
 
-#define LIST_PAUSE_MS 100 /* minimum time between lists; urgent changes have a uevent */
+#define LIST_INTERVAL_MS 100 /* minimum time between lists; urgent changes have a uevent */
 #define UEVENT_GROUP_KERNEL 1
 #define UEVENT_BUFFER_BYTES (4 * 1024 * 1024)
 #define UEVENT_MAX_BYTES 8192
@@ -29,7 +29,7 @@ struct dm_watch {
 	int control_fd;
 	int uevent_fd;
 	struct job *job; /* the list job in flight */
-	sd_event_source *look; /* enabled while maps must be checked after a list */
+	sd_event_source *check_source; /* enabled while maps must be checked after a list */
 	size_t left;           /* number of maps to check, from the head of maps->all */
 	sd_event_source *timer; /* enabled while a list is scheduled */
 	uint64_t next_ms;       /* earliest time for the next list */
@@ -37,7 +37,7 @@ struct dm_watch {
 
 /* ---- the list ---- */
 
-static void see_device(struct dm_maps *maps, const struct dm_control_device *device)
+static void note_listed_device(struct dm_maps *maps, const struct dm_control_device *device)
 {
 	struct dm_map *map = dm_map_by_uuid(maps, device->uuid);
 
@@ -61,7 +61,7 @@ static size_t mark_changed(struct dm_maps *maps, struct dm_control_list list)
 	list_for_each(map, &maps->all, node)
 		map->kernel.listed = false;
 	while (dm_control_list_next(&list, &device))
-		see_device(maps, &device);
+		note_listed_device(maps, &device);
 	list_for_each(map, &maps->all, node) {
 		if (map->kernel.device.exists && !map->kernel.listed)
 			map->work.stale = true;
@@ -73,7 +73,7 @@ static size_t mark_changed(struct dm_maps *maps, struct dm_control_list list)
 /*
  * Update the stale maps. Checked maps move to the tail, so the scan can continue in a later call.
  */
-static int on_look(sd_event_source *source, int fd, uint32_t revents, void *userdata)
+static int on_check_maps(sd_event_source *source, int fd, uint32_t revents, void *userdata)
 {
 	struct dm_watch *watch = userdata;
 	struct dm_maps *maps = watch->maps;
@@ -87,7 +87,7 @@ static int on_look(sd_event_source *source, int fd, uint32_t revents, void *user
 		if (!map->work.stale)
 			continue;
 		dm_map_update(map);
-		if (loop_turn_over(maps->event))
+		if (time_slice_expired(maps->event))
 			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 	}
 	return 0;
@@ -101,7 +101,7 @@ static void on_listed(struct pool_job *pool_job)
 	watch->job = NULL;
 	if (!job->pool.cancelled && !watch->maps->closing && job->result.fault.code == 0) {
 		watch->left = mark_changed(watch->maps, job->result.list);
-		sd_event_source_set_enabled(watch->look, SD_EVENT_ONESHOT);
+		sd_event_source_set_enabled(watch->check_source, SD_EVENT_ONESHOT);
 	}
 	dm_job_free(job);
 }
@@ -112,12 +112,12 @@ static void list_maps(struct dm_watch *watch)
 	timer_set(watch->timer, watch->next_ms);
 }
 
-static int on_due(sd_event_source *source, uint64_t usec, void *userdata)
+static int on_list_timer(sd_event_source *source, uint64_t usec, void *userdata)
 {
 	struct dm_watch *watch = userdata;
 	struct job *job = watch->job ? NULL : dm_job_new(JOB_LIST, watch->maps->control_fd);
 
-	watch->next_ms = dm_maps_now_ms(watch->maps) + LIST_PAUSE_MS;
+	watch->next_ms = dm_maps_now_ms(watch->maps) + LIST_INTERVAL_MS;
 	if (!job) {
 		list_maps(watch);
 		return 0;
@@ -163,7 +163,7 @@ static struct dm_map *map_of_node(const struct dm_maps *maps, const char *texts,
 }
 
 /* A resume with a new table raises no device-mapper event. Only the "change" uevent reveals it. */
-static void take_uevent(struct dm_maps *maps, const char *texts, size_t length)
+static void handle_uevent(struct dm_maps *maps, const char *texts, size_t length)
 {
 	const char *node = find_value(texts, length, "DEVNAME");
 	const char *action = find_value(texts, length, "ACTION");
@@ -177,7 +177,7 @@ static void take_uevent(struct dm_maps *maps, const char *texts, size_t length)
 		return;
 	map->work.reread = map->work.reread || !path_action;
 	if (!path_action || strcmp(path_action, "PATH_FAILED") == 0)
-		dm_map_look(map);
+		dm_map_refresh_status(map);
 }
 
 static int on_uevent(sd_event_source *source, int fd, uint32_t revents, void *userdata)
@@ -203,8 +203,8 @@ static int on_uevent(sd_event_source *source, int fd, uint32_t revents, void *us
 		if (from.nl_pid != 0)
 			continue;
 		buffer[length] = '\0';
-		take_uevent(watch->maps, buffer, (size_t)length);
-	} while (!loop_turn_over(watch->maps->event));
+		handle_uevent(watch->maps, buffer, (size_t)length);
+	} while (!time_slice_expired(watch->maps->event));
 	return 0;
 }
 
@@ -236,7 +236,7 @@ void watch_close(struct dm_watch *watch)
 	sd_event_source_disable_unref(watch->events);
 	sd_event_source_disable_unref(watch->uevents);
 	sd_event_source_disable_unref(watch->timer);
-	sd_event_source_disable_unref(watch->look);
+	sd_event_source_disable_unref(watch->check_source);
 	closep(&watch->control_fd);
 	closep(&watch->uevent_fd);
 	free(watch);
@@ -271,10 +271,10 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 		result = sd_event_add_io(maps->event, &watch->uevents, watch->uevent_fd, EPOLLIN,
 					 on_uevent, watch);
 	if (result >= 0)
-		result = loop_add_work(maps->event, &watch->look, on_look, watch);
+		result = loop_add_work(maps->event, &watch->check_source, on_check_maps, watch);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch maps: %s", strerror(-result));
-	if (timer_new(maps->event, on_due, watch, &watch->timer, fault) < 0)
+	if (timer_new(maps->event, on_list_timer, watch, &watch->timer, fault) < 0)
 		return fault->code;
 	*out = take(watch);
 	return 0;

@@ -7,46 +7,46 @@
 
 #include "base/cleanup.h"
 
-void dm_map_wish_clear(struct dm_map_wish *wish)
+void dm_map_desired_clear(struct dm_map_desired *desired)
 {
-	free(wish->name);
-	free(wish->paths);
-	free(wish->others);
-	*wish = (struct dm_map_wish){ 0 };
+	free(desired->name);
+	free(desired->paths);
+	free(desired->others);
+	*desired = (struct dm_map_desired){ 0 };
 }
 
-static const struct dm_map_path *path_by_id(const struct dm_map_wish *wish, uint32_t path_id)
+static const struct dm_map_path *path_by_id(const struct dm_map_desired *desired, uint32_t path_id)
 {
-	for (size_t i = 0; i < wish->path_count; i++)
-		if (wish->paths[i].published.path_id == path_id)
-			return &wish->paths[i];
+	for (size_t i = 0; i < desired->path_count; i++)
+		if (desired->paths[i].published.path_id == path_id)
+			return &desired->paths[i];
 	return NULL;
 }
 
-struct dm_map_path *dm_map_wish_path(struct dm_map *map, dev_t device)
+struct dm_map_path *dm_map_desired_path(struct dm_map *map, dev_t device)
 {
-	for (size_t i = 0; i < map->wish.path_count; i++)
-		if (map->wish.paths[i].published.device == device)
-			return &map->wish.paths[i];
+	for (size_t i = 0; i < map->desired.path_count; i++)
+		if (map->desired.paths[i].published.device == device)
+			return &map->desired.paths[i];
 	return NULL;
 }
 
 /*
  * Merge a published path with its previous state. A failure persists until the path is reverified.
  */
-static struct dm_map_path take_path(const struct dm_map_wish *before,
-				    const struct dm_maps_path *published, bool *anew)
+static struct dm_map_path merge_path(const struct dm_map_desired *before,
+				    const struct dm_maps_path *published, bool *changed)
 {
 	const struct dm_map_path *old = path_by_id(before, published->path_id);
 	struct dm_map_path path = { .published = *published };
 
 	if (!old || old->published.device != published->device ||
 	    old->published.sequence != published->sequence) {
-		*anew = true;
+		*changed = true;
 		return path;
 	}
 	/* A path that became usable may not be in the table yet. */
-	*anew = *anew || (published->usable && !old->published.usable);
+	*changed = *changed || (published->usable && !old->published.usable);
 	path = *old;
 	path.published = *published;
 	if (published->admission != old->published.admission)
@@ -57,26 +57,26 @@ static struct dm_map_path take_path(const struct dm_map_wish *before,
 	return path;
 }
 
-int dm_map_wish_take(struct dm_map *map, const struct dm_maps_config *config, bool *anew)
+int dm_map_desired_set(struct dm_map *map, const struct dm_maps_config *config, bool *changed)
 {
 	cleanup(freep) struct dm_map_path *paths = calloc(config->path_count + 1, sizeof(*paths));
 	cleanup(freep) dev_t *others = dm_copy_devices(config->others, config->other_count);
 	cleanup(freep) char *name = strdup(config->name);
-	struct dm_map_wish *wish = &map->wish;
+	struct dm_map_desired *desired = &map->desired;
 
 	if (!paths || !name || (config->other_count > 0 && !others))
 		return -ENOMEM;
-	*anew = config->path_count != wish->path_count || config->policy != wish->policy ||
-		config->size_sectors != wish->size_sectors ||
-		config->read_only != wish->read_only || config->shared != wish->shared ||
-		!wish->name ||
-		strcmp(name, wish->name) != 0;
+	*changed = config->path_count != desired->path_count || config->policy != desired->policy ||
+		config->size_sectors != desired->size_sectors ||
+		config->read_only != desired->read_only || config->shared != desired->shared ||
+		!desired->name ||
+		strcmp(name, desired->name) != 0;
 	for (size_t i = 0; i < config->path_count; i++)
-		paths[i] = take_path(wish, &config->paths[i], anew);
-	free(wish->name);
-	free(wish->paths);
-	free(wish->others);
-	*wish = (struct dm_map_wish){
+		paths[i] = merge_path(desired, &config->paths[i], changed);
+	free(desired->name);
+	free(desired->paths);
+	free(desired->others);
+	*desired = (struct dm_map_desired){
 		.name = take(name),
 		.size_sectors = config->size_sectors,
 		.read_only = config->read_only,
@@ -93,14 +93,14 @@ int dm_map_wish_take(struct dm_map *map, const struct dm_maps_config *config, bo
 	return 0;
 }
 
-bool dm_map_path_carries(const struct dm_map_path *path)
+bool dm_map_path_is_active(const struct dm_map_path *path)
 {
 	return path->published.usable && !path->failed && !path->withdrawn;
 }
 
 bool dm_map_queues(const struct dm_map *map)
 {
-	switch (map->wish.no_path) {
+	switch (map->desired.no_path) {
 	case PLANE_NO_PATH_FAIL:
 		return false;
 	case PLANE_NO_PATH_TIMEOUT:
@@ -116,29 +116,29 @@ bool dm_map_queues(const struct dm_map *map)
  * path whose session is down stays in the table but is never added: the kernel cannot open a disk
  * without a session and would reject the whole table.
  */
-bool dm_map_has_place(const struct dm_map *map, const struct dm_maps_path *path)
+bool dm_map_includes_path(const struct dm_map *map, const struct dm_maps_path *path)
 {
 	return path->usable ||
 	       (map->kernel.table && dm_table_find(map->kernel.table, path->device));
 }
 
-struct dm_table *dm_map_wish_table(const struct dm_map *map)
+struct dm_table *dm_map_desired_table(const struct dm_map *map)
 {
-	const struct dm_map_wish *wish = &map->wish;
+	const struct dm_map_desired *desired = &map->desired;
 	struct dm_maps_path paths[POLICY_PATHS_MAX];
 	struct dm_maps_config config = {
-		.size_sectors = wish->size_sectors,
-		.read_only = wish->read_only,
-		.policy = wish->policy,
+		.size_sectors = desired->size_sectors,
+		.read_only = desired->read_only,
+		.policy = desired->policy,
 		.paths = paths,
 	};
 
-	for (size_t i = 0; i < wish->path_count; i++) {
+	for (size_t i = 0; i < desired->path_count; i++) {
 		struct dm_maps_path *path = &paths[config.path_count];
 
-		*path = wish->paths[i].published;
-		path->usable = dm_map_path_carries(&wish->paths[i]);
-		config.path_count += dm_map_has_place(map, path);
+		*path = desired->paths[i].published;
+		path->usable = dm_map_path_is_active(&desired->paths[i]);
+		config.path_count += dm_map_includes_path(map, path);
 	}
 	return dm_table_build(&config, dm_map_queues(map));
 }

@@ -10,10 +10,10 @@
 #include "kernel/maps.h"
 #include "kernel/text-file.h"
 
-static void close_folderp(DIR **folder)
+static void close_directoryp(DIR **directory)
 {
-	if (*folder)
-		closedir(*folder);
+	if (*directory)
+		closedir(*directory);
 }
 
 /* The kernel counts I/O in flight only if queue/iostats is on. Assume writes if it is off. */
@@ -33,16 +33,16 @@ static bool may_write(int holders, const char *name)
 bool dm_maps_may_write(const char *root, dev_t device)
 {
 	char path[256];
-	cleanup(close_folderp) DIR *folder = NULL;
+	cleanup(close_directoryp) DIR *directory = NULL;
 	const struct dirent *entry;
 
 	snprintf(path, sizeof(path), "%s/sys/dev/block/%u:%u/holders", root, major(device),
 		 minor(device));
-	folder = opendir(path);
-	if (!folder)
+	directory = opendir(path);
+	if (!directory)
 		return true;
-	while ((entry = readdir(folder)))
-		if (entry->d_name[0] != '.' && may_write(dirfd(folder), entry->d_name))
+	while ((entry = readdir(directory)))
+		if (entry->d_name[0] != '.' && may_write(dirfd(directory), entry->d_name))
 			return true;
 	return false;
 }

@@ -20,21 +20,21 @@
 
 /* ---- descriptors from the service manager's store ---- */
 
-struct stored_row {
+struct stored_socket {
 	uint32_t sid;
 	int fd;
 };
 
 struct stored {
 	int events_fd;
-	struct stored_row *rows;
+	struct stored_socket *sockets;
 	size_t count;
 };
 
-static void take_stored(void *owner, const char *name, int fd)
+static void add_stored_fd(void *owner, const char *name, int fd)
 {
 	struct stored *stored = owner;
-	struct stored_row *rows;
+	struct stored_socket *sockets;
 	unsigned int sid;
 
 	if (strcmp(name, EVENTS_NAME) == 0 && stored->events_fd < 0) {
@@ -43,13 +43,13 @@ static void take_stored(void *owner, const char *name, int fd)
 	}
 	if (sscanf(name, "iscsi-%u", &sid) != 1)
 		return;
-	rows = reallocarray(stored->rows, stored->count + 1, sizeof(*rows));
-	if (!rows) {
+	sockets = reallocarray(stored->sockets, stored->count + 1, sizeof(*sockets));
+	if (!sockets) {
 		close(fd);
 		return;
 	}
-	rows[stored->count++] = (struct stored_row){ sid, fd };
-	stored->rows = rows;
+	sockets[stored->count++] = (struct stored_socket){ sid, fd };
+	stored->sockets = sockets;
 }
 
 static uint16_t local_port(int fd)
@@ -73,11 +73,11 @@ static uint16_t local_port(int fd)
 static int match_stored(struct stored *stored, uint32_t sid, const struct sysfs_details *details)
 {
 	for (size_t i = 0; i < stored->count; i++) {
-		struct stored_row *row = &stored->rows[i];
+		struct stored_socket *entry = &stored->sockets[i];
 
-		if (row->fd >= 0 && row->sid == sid && details->local_port != 0 &&
-		    local_port(row->fd) == details->local_port)
-			return take_fd(&row->fd);
+		if (entry->fd >= 0 && entry->sid == sid && details->local_port != 0 &&
+		    local_port(entry->fd) == details->local_port)
+			return take_fd(&entry->fd);
 	}
 	return -1;
 }
@@ -85,8 +85,8 @@ static int match_stored(struct stored *stored, uint32_t sid, const struct sysfs_
 static void close_stored(struct stored *stored)
 {
 	for (size_t i = 0; i < stored->count; i++)
-		closep(&stored->rows[i].fd);
-	free(stored->rows);
+		closep(&stored->sockets[i].fd);
+	free(stored->sockets);
 }
 
 /* ---- finding existing sessions ---- */
@@ -98,7 +98,7 @@ struct scan {
 };
 
 /* This blocks, which is acceptable because nothing else uses the command socket yet. */
-static void end_useless(struct netlink_sessions *all, uint32_t sid)
+static void destroy_unusable(struct netlink_sessions *all, uint32_t sid)
 {
 	struct netlink_reply replies[NETLINK_BATCH_MESSAGES];
 	cleanup(freep) struct netlink_batch *batch = malloc(sizeof(*batch));
@@ -125,9 +125,9 @@ static void note_session(void *owner, uint32_t sid)
 	    sysfs_describe(sid, state, &details) < 0)
 		return;
 	/* The previous owner exited while it was creating or destroying the session. */
-	if ((state == SYSFS_SESSION_HALF && details.orphan) ||
+	if ((state == SYSFS_SESSION_NO_CONNECTION && details.orphan) ||
 	    (state == SYSFS_SESSION_ENDING && details.found.ours)) {
-		end_useless(all, sid);
+		destroy_unusable(all, sid);
 		return;
 	}
 	if (state != SYSFS_SESSION_LOGGED_IN && state != SYSFS_SESSION_WAITING)
@@ -158,7 +158,7 @@ int adopt_open(struct netlink_sessions *all, struct fault *fault)
 	struct scan scan = { .all = all, .stored = &stored };
 	int result;
 
-	store_visit(take_stored, &stored);
+	store_visit(add_stored_fd, &stored);
 	/* Start listening before reading sysfs, so that no event is missed. */
 	result = listen_open(all, stored.events_fd, fault);
 	if (result == 0) {
@@ -219,8 +219,8 @@ static void on_adopted(struct netlink_session *session, struct netlink_session_j
 	connection_close(session);
 	session->state = NETLINK_SESSION_WAITING;
 	if (session->ending)
-		netlink_session_end(session);
-	netlink_session_tell_down(session, PLANE_DOWN_RESET, &fault);
+		netlink_session_teardown(session);
+	netlink_session_report_down(session, PLANE_DOWN_RESET, &fault);
 }
 
 /* Apply our timeouts, but keep recovery_tmo, because the disks may be in use without a map. */

@@ -41,7 +41,7 @@ void connection_prepare(int fd, const struct plane_session_timers *timers)
 /* ---- executor thread ---- */
 
 /* Store the socket for the next daemon, and find its local interface. */
-static void settle(struct netlink_session_job *job)
+static void record_socket(struct netlink_session_job *job)
 {
 	char name[32];
 
@@ -85,7 +85,7 @@ static void run_create(struct netlink_session_job *job)
 	}
 	job->result = create(job, batch, &reply);
 	/* The transport handle changes when its module is reloaded. */
-	if (job->result == 0 && reply.result == -EINVAL && command_renew(job->all->command))
+	if (job->result == 0 && reply.result == -EINVAL && command_refresh_transport(job->all->command))
 		job->result = create(job, batch, &reply);
 	if (job->result == 0 && reply.result < 0)
 		job->result = fault_set(&job->fault, reply.result,
@@ -94,12 +94,12 @@ static void run_create(struct netlink_session_job *job)
 		return;
 	job->sid = reply.sid;
 	job->host = reply.host;
-	netlink_batch_assign(&job->batch, job->sid);
+	netlink_batch_set_sid(&job->batch, job->sid);
 	job_run_batch(job);
 	if (job->result < 0)
 		undo_create(job);
 	else
-		settle(job);
+		record_socket(job);
 }
 
 static void run_start(struct netlink_session_job *job)
@@ -108,7 +108,7 @@ static void run_start(struct netlink_session_job *job)
 
 	job_run_batch(job);
 	if (job->result == 0) {
-		settle(job);
+		record_socket(job);
 		return;
 	}
 	job->batch.length = 0;
@@ -119,11 +119,11 @@ static void run_start(struct netlink_session_job *job)
 
 /* ---- loop thread ---- */
 
-static bool find_stray(const struct netlink_sessions *all, uint32_t sid, uint32_t *error)
+static bool find_early_error(const struct netlink_sessions *all, uint32_t sid, uint32_t *error)
 {
-	for (size_t i = 0; i < NETLINK_SESSION_STRAYS; i++) {
-		if (all->strays[i].error != 0 && all->strays[i].sid == sid) {
-			*error = all->strays[i].error;
+	for (size_t i = 0; i < NETLINK_EARLY_ERRORS_MAX; i++) {
+		if (all->early_errors[i].error != 0 && all->early_errors[i].sid == sid) {
+			*error = all->early_errors[i].error;
 			return true;
 		}
 	}
@@ -147,7 +147,7 @@ void netlink_session_up(struct netlink_session *session)
 		return;
 	}
 	if (ending) {
-		netlink_session_leave(session, 0);
+		netlink_session_start_logout(session, 0);
 		return;
 	}
 	all->events->attached(all->owner, session->session_id, session->nexus, session->host);
@@ -158,8 +158,8 @@ static void on_started(struct netlink_session *session, struct netlink_session_j
 	if (job->result < 0) {
 		session->state = NETLINK_SESSION_WAITING;
 		if (session->ending)
-			netlink_session_end(session);
-		netlink_session_tell_down(session, PLANE_DOWN_RESET, &job->fault);
+			netlink_session_teardown(session);
+		netlink_session_report_down(session, PLANE_DOWN_RESET, &job->fault);
 		return;
 	}
 	closep(&session->fd);
@@ -189,18 +189,18 @@ static void on_created(struct netlink_session *session, struct netlink_session_j
 	session->fd = take_fd(&job->fd);
 	session->interface = job->interface;
 	if (session->hold_s != 0)
-		hold_tell(session, false);
-	if (find_stray(all, job->sid, &error) && !session->loss.happened) {
-		const struct netlink_error *row = netlink_error_find(error);
+		hold_apply(session, false);
+	if (find_early_error(all, job->sid, &error) && !session->loss.happened) {
+		const struct netlink_error *entry = netlink_error_find(error);
 
 		session->loss.happened = true;
-		session->loss.reason = row->reason;
-		fault_set(&session->loss.fault, -ECONNRESET, "%s", row->text);
+		session->loss.reason = entry->reason;
+		fault_set(&session->loss.fault, -ECONNRESET, "%s", entry->text);
 	}
 	netlink_session_up(session);
 }
 
-static int check(const struct plane_session_config *config, struct fault *fault)
+static int check_config(const struct plane_session_config *config, struct fault *fault)
 {
 	if (config->session_id >= PLANE_SESSIONS_MAX || config->nexus == 0 || !config->names)
 		return fault_set(fault, -EINVAL, "session %u cannot be attached so",
@@ -251,7 +251,7 @@ static int attach_again(struct netlink_session *session, const struct plane_sess
 
 	if (!job)
 		return fault_set(fault, -ENOMEM, "no memory for a session");
-	login_forget(session);
+	login_discard(session);
 	session->loss.happened = false; /* that was the previous connection */
 	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
@@ -275,7 +275,7 @@ int netlink_sessions_attach(struct netlink_sessions *sessions,
 {
 	cleanup(closep) int owned = fd;
 	struct netlink_session *session = netlink_session_find(sessions, config->session_id);
-	const int result = check(config, fault);
+	const int result = check_config(config, fault);
 
 	if (result < 0)
 		return result;

@@ -65,7 +65,7 @@ void command_close(struct command_socket *command)
 	command->fd = -1;
 }
 
-bool command_renew(struct command_socket *command)
+bool command_refresh_transport(struct command_socket *command)
 {
 	const uint64_t before = command->transport;
 
@@ -118,7 +118,7 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 	int result;
 
 	drain(command);
-	netlink_batch_address(batch, command->transport);
+	netlink_batch_set_transport(batch, command->transport);
 	result = send_batch(command, batch, fault);
 	for (size_t i = 0; result == 0 && i < batch->count; i++) {
 		uint8_t bytes[512];

@@ -34,4 +34,4 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 /**
  * command_refresh_transport - reread the handle of the "tcp" transport. Returns true if it changed.
  */
-bool command_renew(struct command_socket *command);
+bool command_refresh_transport(struct command_socket *command);

@@ -6,21 +6,21 @@
 #include "base/array.h"
 
 #define RESET(number_, text_) { .number = (number_), .reason = PLANE_DOWN_RESET, .text = (text_) }
-#define BROKEN(number_, text_) { .number = (number_), .reason = PLANE_DOWN_PROTOCOL, .text = (text_) }
+#define PROTOCOL(number_, text_) { .number = (number_), .reason = PLANE_DOWN_PROTOCOL, .text = (text_) }
 
 static const struct netlink_error errors[] = {
-	BROKEN(1001, "the target sent data out of sequence"),
-	BROKEN(1002, "the target sent data at a wrong offset"),
-	BROKEN(1003, "the target's command window is exhausted"),
-	BROKEN(1004, "the target sent a wrong ExpCmdSN or MaxCmdSN"),
-	BROKEN(1005, "the target sent an unknown opcode"),
-	BROKEN(1006, "the target sent more data than it may"),
-	BROKEN(1007, "the target sent a wrong AHS"),
-	BROKEN(1008, "the target broke the protocol"),
-	BROKEN(1009, "the target answered for another LUN"),
-	BROKEN(1010, "the target answered with an unknown task tag"),
+	PROTOCOL(1001, "the target sent data out of sequence"),
+	PROTOCOL(1002, "the target sent data at a wrong offset"),
+	PROTOCOL(1003, "the target's command window is exhausted"),
+	PROTOCOL(1004, "the target sent a wrong ExpCmdSN or MaxCmdSN"),
+	PROTOCOL(1005, "the target sent an unknown opcode"),
+	PROTOCOL(1006, "the target sent more data than it may"),
+	PROTOCOL(1007, "the target sent a wrong AHS"),
+	PROTOCOL(1008, "the target broke the protocol"),
+	PROTOCOL(1009, "the target answered for another LUN"),
+	PROTOCOL(1010, "the target answered with an unknown task tag"),
 	RESET(1011, "the connection failed"),
-	BROKEN(1012, "the target sent an R2T out of sequence"),
+	PROTOCOL(1012, "the target sent an R2T out of sequence"),
 	RESET(1013, "the session failed"),
 	{
 		.number = 1014,
@@ -34,8 +34,8 @@ static const struct netlink_error errors[] = {
 		.text = "data arrived damaged (digest)",
 		.digest = true,
 	},
-	BROKEN(1016, "the target sent a parameter nobody asked for"),
-	BROKEN(1017, "the target answered where there is no command"),
+	PROTOCOL(1016, "the target sent a parameter nobody asked for"),
+	PROTOCOL(1017, "the target answered where there is no command"),
 	{
 		.number = NETLINK_ERROR_INVALID_HOST,
 		.reason = PLANE_DOWN_RESET,

@@ -14,23 +14,23 @@
 
 #include "base/cleanup.h"
 
-static void run_again(struct netlink_session_job *job)
+static void run_restart_timer(struct netlink_session_job *job)
 {
-	cleanup(closep) int nowhere = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	cleanup(closep) int unconnected = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	if (nowhere < 0) {
+	if (unconnected < 0) {
 		job->result = fault_set(&job->fault, -errno, "cannot make a socket: %s", strerror(errno));
 		return;
 	}
 	netlink_stop(&job->batch, job->sid, NETLINK_STOP_RECOVER);
 	netlink_set_number(&job->batch, job->sid, NETLINK_RECOVERY_TIMEOUT, job->hold_s);
-	netlink_bind(&job->batch, job->sid, nowhere);
+	netlink_bind(&job->batch, job->sid, unconnected);
 	netlink_start(&job->batch, job->sid);
 	netlink_stop(&job->batch, job->sid, NETLINK_STOP_RECOVER);
 	job_run_batch(job);
 }
 
-static void on_held(struct netlink_session *session, struct netlink_session_job *job)
+static void on_timer_restarted(struct netlink_session *session, struct netlink_session_job *job)
 {
 	const struct netlink_sessions *all = session->all;
 
@@ -38,7 +38,7 @@ static void on_held(struct netlink_session *session, struct netlink_session_job 
 		all->events->not_held(all->owner, session->session_id, &job->fault);
 }
 
-static void tell(struct netlink_session *session, uint32_t hold_s, bool now)
+static void set_recovery_timeout(struct netlink_session *session, uint32_t hold_s, bool now)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
 
@@ -47,17 +47,17 @@ static void tell(struct netlink_session *session, uint32_t hold_s, bool now)
 	job->sid = session->sid;
 	job->hold_s = hold_s;
 	if (now) {
-		job->run = run_again;
-		job->done = on_held;
+		job->run = run_restart_timer;
+		job->done = on_timer_restarted;
 	} else {
 		netlink_set_number(&job->batch, session->sid, NETLINK_RECOVERY_TIMEOUT, hold_s);
 	}
 	job_submit(job);
 }
 
-void hold_tell(struct netlink_session *session, bool shorter)
+void hold_apply(struct netlink_session *session, bool shorter)
 {
-	tell(session, session->hold_s, shorter && session->state == NETLINK_SESSION_WAITING);
+	set_recovery_timeout(session, session->hold_s, shorter && session->state == NETLINK_SESSION_WAITING);
 }
 
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s)
@@ -70,7 +70,7 @@ void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_i
 	before_s = session->hold_s;
 	session->hold_s = hold_s;
 	if (session->known)
-		hold_tell(session, hold_s < before_s);
+		hold_apply(session, hold_s < before_s);
 }
 
 uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
@@ -88,5 +88,5 @@ void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t sessi
 	struct netlink_session *session = netlink_session_find(sessions, session_id);
 
 	if (session && session->known && session->state == NETLINK_SESSION_WAITING)
-		tell(session, hold_s, true);
+		set_recovery_timeout(session, hold_s, true);
 }

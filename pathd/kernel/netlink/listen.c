@@ -50,7 +50,7 @@ static void on_pdu(struct netlink_session *session, const struct netlink_event *
 		login_on_pdu(session, event->pdu, event->pdu_length);
 		break;
 	case ISCSI_OPCODE_LOGOUT_RESPONSE:
-		logout_on_answer(session, event->pdu);
+		logout_on_response(session, event->pdu);
 		break;
 	case ISCSI_OPCODE_ASYNC:
 		on_async(session, event->pdu);
@@ -75,10 +75,10 @@ static void on_error(struct netlink_session *session, uint32_t number)
 	netlink_session_lost(session, error->reason, &fault);
 }
 
-static void remember_stray(struct netlink_sessions *all, const struct netlink_event *event)
+static void remember_early_error(struct netlink_sessions *all, const struct netlink_event *event)
 {
-	all->strays[all->stray_next] = (struct netlink_session_stray){ event->sid, event->error };
-	all->stray_next = (all->stray_next + 1) % NETLINK_SESSION_STRAYS;
+	all->early_errors[all->early_error_next] = (struct netlink_early_error){ event->sid, event->error };
+	all->early_error_next = (all->early_error_next + 1) % NETLINK_EARLY_ERRORS_MAX;
 }
 
 static void on_event(struct netlink_sessions *all, const struct netlink_event *event)
@@ -87,7 +87,7 @@ static void on_event(struct netlink_sessions *all, const struct netlink_event *e
 
 	if (!session) {
 		if (event->kind == NETLINK_EVENT_ERROR)
-			remember_stray(all, event);
+			remember_early_error(all, event);
 		return;
 	}
 	switch (event->kind) {
@@ -187,7 +187,7 @@ void listen_close(struct netlink_sessions *all)
 
 /* ---- resync after lost events ---- */
 
-struct resync_row {
+struct resync_entry {
 	uint32_t sid;
 	uint32_t nexus; /* when the resync started; 0 if not attached */
 	enum sysfs_session state;
@@ -197,7 +197,7 @@ struct resync {
 	struct pool_job job;
 	struct netlink_sessions *all;
 	size_t count;
-	struct resync_row rows[];
+	struct resync_entry entries[];
 };
 
 static void run_resync(struct pool_job *job)
@@ -205,20 +205,20 @@ static void run_resync(struct pool_job *job)
 	struct resync *resync = container_of(job, struct resync, job);
 
 	for (size_t i = 0; i < resync->count; i++)
-		resync->rows[i].state = sysfs_session_state(resync->rows[i].sid);
+		resync->entries[i].state = sysfs_session_state(resync->entries[i].sid);
 }
 
-static void apply(struct netlink_sessions *all, const struct resync_row *row)
+static void apply(struct netlink_sessions *all, const struct resync_entry *entry)
 {
-	struct netlink_session *session = netlink_session_by_sid(all, row->sid);
+	struct netlink_session *session = netlink_session_by_sid(all, entry->sid);
 	struct fault fault;
 
 	if (!session)
 		return;
-	if (row->state == SYSFS_SESSION_NONE) {
+	if (entry->state == SYSFS_SESSION_NONE) {
 		netlink_session_gone(session);
-	} else if (session->state == NETLINK_SESSION_UP && row->nexus == session->nexus &&
-		   row->state != SYSFS_SESSION_LOGGED_IN) {
+	} else if (session->state == NETLINK_SESSION_UP && entry->nexus == session->nexus &&
+		   entry->state != SYSFS_SESSION_LOGGED_IN) {
 		fault_set(&fault, -ECONNRESET, "the connection failed");
 		netlink_session_lost(session, PLANE_DOWN_RESET, &fault);
 	}
@@ -232,7 +232,7 @@ static void finish_resync(struct pool_job *job)
 	all->jobs--;
 	all->resyncing = false;
 	for (size_t i = 0; !all->closing && i < resync->count; i++)
-		apply(all, &resync->rows[i]);
+		apply(all, &resync->entries[i]);
 	free(resync);
 	if (all->resync_again && !all->closing)
 		listen_resync(all);
@@ -248,14 +248,14 @@ void listen_resync(struct netlink_sessions *all)
 		count += all->by_id[i] && all->by_id[i]->known;
 	if (all->resyncing || count == 0)
 		return;
-	resync = calloc(1, sizeof(*resync) + count * sizeof(resync->rows[0]));
+	resync = calloc(1, sizeof(*resync) + count * sizeof(resync->entries[0]));
 	if (!resync)
 		return;
 	for (size_t i = 0; i < PLANE_SESSIONS_MAX; i++) {
 		const struct netlink_session *session = all->by_id[i];
 
 		if (session && session->known)
-			resync->rows[resync->count++] = (struct resync_row){
+			resync->entries[resync->count++] = (struct resync_entry){
 				.sid = session->sid,
 				.nexus = session->state == NETLINK_SESSION_UP ? session->nexus : 0,
 			};
@@ -264,7 +264,7 @@ void listen_resync(struct netlink_sessions *all)
 	resync->job = (struct pool_job){
 		.run = run_resync,
 		.done = finish_resync,
-		.lane = POOL_LANE_ANY,
+		.lane = POOL_QUEUE_ANY,
 	};
 	all->resyncing = true;
 	all->jobs++;

@@ -16,7 +16,7 @@
 
 #define TASK_TAG_AT 16 /* RFC 7143, 11.2.1.8 */
 
-void login_forget(struct netlink_session *session)
+void login_discard(struct netlink_session *session)
 {
 	struct netlink_session_login *login = &session->login;
 
@@ -30,7 +30,7 @@ void login_forget(struct netlink_session *session)
 	}
 }
 
-void login_broke(struct netlink_session *session, const struct fault *fault)
+void login_report_failure(struct netlink_session *session, const struct fault *fault)
 {
 	struct netlink_session_login *login = &session->login;
 	const struct plane_login_events *events = login->events;
@@ -54,7 +54,7 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 		session->state = NETLINK_SESSION_LOGIN;
 		/* The session may no longer exist. */
 		listen_resync(session->all);
-		login_broke(session, &job->fault);
+		login_report_failure(session, &job->fault);
 		return;
 	}
 	session->state = NETLINK_SESSION_LOGIN;
@@ -79,7 +79,7 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 		return fault_set(fault, -ENOENT, "the kernel has no session %u", session_id);
 	if (session->state != NETLINK_SESSION_WAITING || session->ending)
 		return fault_set(fault, -EBUSY, "the kernel's session %u is %s", session_id,
-				 session->ending || session->state == NETLINK_SESSION_ENDING ?
+				 session->ending || session->state == NETLINK_SESSION_DESTROYING ?
 					 "ending" :
 					 "in use");
 	job = job_new(sessions, session, on_opened);
@@ -109,7 +109,7 @@ int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t sess
 static void on_sent(struct netlink_session *session, struct netlink_session_job *job)
 {
 	if (job->result < 0 && session->state == NETLINK_SESSION_LOGIN)
-		login_broke(session, &job->fault);
+		login_report_failure(session, &job->fault);
 }
 
 int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t session_id,
@@ -138,14 +138,14 @@ int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t sess
 void login_on_pdu(struct netlink_session *session, const uint8_t *pdu, size_t length)
 {
 	struct netlink_session_login *login = &session->login;
-	uint8_t whole[ISCSI_BHS_BYTES + NETLINK_MESSAGE_MAX];
+	uint8_t padded[ISCSI_BHS_BYTES + NETLINK_MESSAGE_MAX];
 
 	if (session->state != NETLINK_SESSION_LOGIN || !login->events)
 		return;
-	memcpy(whole, pdu, length);
-	memset(whole + length, 0, pad4((uint32_t)length));
-	memcpy(whole + TASK_TAG_AT, login->task_tag, sizeof(login->task_tag));
-	login->events->received(login->owner, whole, length + pad4((uint32_t)length));
+	memcpy(padded, pdu, length);
+	memset(padded + length, 0, pad4((uint32_t)length));
+	memcpy(padded + TASK_TAG_AT, login->task_tag, sizeof(login->task_tag));
+	login->events->received(login->owner, padded, length + pad4((uint32_t)length));
 }
 
 /* ---- close ---- */
@@ -156,7 +156,7 @@ void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t se
 
 	if (!session)
 		return;
-	login_forget(session);
+	login_discard(session);
 	if (session->state != NETLINK_SESSION_OPENING && session->state != NETLINK_SESSION_LOGIN)
 		return;
 	session->state = NETLINK_SESSION_WAITING;

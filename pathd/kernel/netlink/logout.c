@@ -19,13 +19,13 @@
 /*
  * Our own limit: the poll interval for outstanding commands, and the delay after updating the maps.
  */
-#define DRAIN_LOOK_MS 5
+#define DRAIN_POLL_MS 5
 #define UNBIND_MAX_MS 5000  /* our own limit; the disks flush their caches */
 #define LOGOUT_MIN_MS 1000U
 #define LOGOUT_MAX_MS 15000U /* iscsid's timeout for the Logout Response */
-#define ENDING_LOOK_MS 1000 /* poll interval, in case the destroy event is lost */
+#define DESTROY_POLL_MS 1000 /* poll interval, in case the destroy event is lost */
 
-static void run_end(struct netlink_session_job *job)
+static void run_destroy(struct netlink_session_job *job)
 {
 	char name[32];
 
@@ -34,18 +34,18 @@ static void run_end(struct netlink_session_job *job)
 	store_remove(job->all, name);
 }
 
-void netlink_session_end(struct netlink_session *session)
+void netlink_session_teardown(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
 
 	connection_close(session);
-	login_forget(session);
-	session->state = NETLINK_SESSION_ENDING;
+	login_discard(session);
+	session->state = NETLINK_SESSION_DESTROYING;
 	session->ending = true;
-	netlink_session_wake(session, netlink_session_now_ms(session->all) + ENDING_LOOK_MS);
+	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
 	if (!job)
 		return;
-	job->run = run_end;
+	job->run = run_destroy;
 	job->sid = session->sid;
 	netlink_stop(&job->batch, session->sid, NETLINK_STOP_TERMINATE);
 	netlink_destroy_connection(&job->batch, session->sid);
@@ -57,22 +57,22 @@ void netlink_session_gone(struct netlink_session *session)
 {
 	struct netlink_sessions *all = session->all;
 	const uint32_t session_id = session->session_id;
-	const bool asked = session->ending;
+	const bool requested = session->ending;
 	struct fault fault;
 
-	fault_set(&fault, asked ? -ESHUTDOWN : -ECONNRESET, "%s",
-		  asked ? "logged out" : "somebody else ended the kernel's session");
+	fault_set(&fault, requested ? -ESHUTDOWN : -ECONNRESET, "%s",
+		  requested ? "logged out" : "somebody else ended the kernel's session");
 	connection_close(session);
-	session->state = NETLINK_SESSION_ENDING;
+	session->state = NETLINK_SESSION_DESTROYING;
 	session->ending = true;
-	login_broke(session, &fault);
-	netlink_session_tell_down(session, asked ? PLANE_DOWN_LOGOUT : PLANE_DOWN_RESET, &fault);
+	login_report_failure(session, &fault);
+	netlink_session_report_down(session, requested ? PLANE_DOWN_LOGOUT : PLANE_DOWN_RESET, &fault);
 	netlink_session_release(session);
 	all->events->gone(all->owner, session_id);
 }
 
 /* Finish the logout after the Logout Response has arrived, or when none will arrive. */
-static void leave_behind(struct netlink_session *session)
+static void finish_logout(struct netlink_session *session)
 {
 	struct fault fault;
 
@@ -80,19 +80,19 @@ static void leave_behind(struct netlink_session *session)
 	connection_close(session);
 	session->state = NETLINK_SESSION_WAITING;
 	if (session->ending)
-		netlink_session_end(session);
+		netlink_session_teardown(session);
 	else
 		netlink_session_stop(session, NULL);
-	netlink_session_tell_down(session, PLANE_DOWN_LOGOUT, &fault);
+	netlink_session_report_down(session, PLANE_DOWN_LOGOUT, &fault);
 }
 
 static void on_logout_sent(struct netlink_session *session, struct netlink_session_job *job)
 {
-	if (job->result < 0 && session->state == NETLINK_SESSION_LEAVING)
-		leave_behind(session);
+	if (job->result < 0 && session->state == NETLINK_SESSION_LOGGING_OUT)
+		finish_logout(session);
 }
 
-static uint32_t answer_ms(const struct plane_session_timers *timers)
+static uint32_t logout_timeout_ms(const struct plane_session_timers *timers)
 {
 	const uint32_t at_least_ms = MAX_OF(timers->path_timeout_ms, LOGOUT_MIN_MS);
 
@@ -109,12 +109,12 @@ static void send_logout(struct netlink_session *session)
 	uint8_t pdu[ISCSI_BHS_BYTES];
 
 	if (!job) {
-		leave_behind(session);
+		finish_logout(session);
 		return;
 	}
-	session->state = NETLINK_SESSION_LEAVING;
-	netlink_session_wake(session,
-			     netlink_session_now_ms(session->all) + answer_ms(&session->timers));
+	session->state = NETLINK_SESSION_LOGGING_OUT;
+	netlink_session_set_timer(session,
+			     netlink_session_now_ms(session->all) + logout_timeout_ms(&session->timers));
 	iscsi_logout_request_encode(pdu, &request);
 	netlink_send_pdu(&job->batch, session->sid, pdu, sizeof(pdu));
 	job_submit(job);
@@ -125,7 +125,7 @@ static void unbind(struct netlink_session *session)
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
 
 	session->state = NETLINK_SESSION_UNBINDING;
-	netlink_session_wake(session, netlink_session_now_ms(session->all) + UNBIND_MAX_MS);
+	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + UNBIND_MAX_MS);
 	if (!job)
 		return;
 	netlink_unbind_session(&job->batch, session->sid);
@@ -139,11 +139,11 @@ static void drain(struct netlink_session *session)
 	struct fault fault;
 
 	if (busy > 0 && now_ms < session->deadline_ms) {
-		netlink_session_wake(session, now_ms + DRAIN_LOOK_MS);
+		netlink_session_set_timer(session, now_ms + DRAIN_POLL_MS);
 	} else if (busy > 0 && !session->ending) {
 		fault_set(&fault, -ETIME, "%u commands had not ended when it was to be logged out", busy);
 		netlink_session_lost(session, PLANE_DOWN_DROPPED, &fault);
-	} else if (session->ending || session->for_good) {
+	} else if (session->ending || session->destroy_on_logout) {
 		session->ending = true;
 		unbind(session);
 	} else {
@@ -153,7 +153,7 @@ static void drain(struct netlink_session *session)
 
 static void on_checked(struct netlink_session *session, struct netlink_session_job *job)
 {
-	if (session->state == NETLINK_SESSION_ENDING && job->state == SYSFS_SESSION_NONE)
+	if (session->state == NETLINK_SESSION_DESTROYING && job->state == SYSFS_SESSION_NONE)
 		netlink_session_gone(session);
 }
 
@@ -162,11 +162,11 @@ static void run_check(struct netlink_session_job *job)
 	job->state = sysfs_session_state(job->sid);
 }
 
-static void check_ending(struct netlink_session *session)
+static void check_destroyed(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_checked);
 
-	netlink_session_wake(session, netlink_session_now_ms(session->all) + ENDING_LOOK_MS);
+	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
 	if (!job)
 		return;
 	job->run = run_check;
@@ -183,11 +183,11 @@ void logout_on_timer(struct netlink_session *session)
 	case NETLINK_SESSION_UNBINDING:
 		send_logout(session);
 		break;
-	case NETLINK_SESSION_LEAVING:
-		leave_behind(session);
+	case NETLINK_SESSION_LOGGING_OUT:
+		finish_logout(session);
 		break;
-	case NETLINK_SESSION_ENDING:
-		check_ending(session);
+	case NETLINK_SESSION_DESTROYING:
+		check_destroyed(session);
 		break;
 	case NETLINK_SESSION_STARTING:
 	case NETLINK_SESSION_UP:
@@ -198,15 +198,15 @@ void logout_on_timer(struct netlink_session *session)
 	}
 }
 
-void logout_on_answer(struct netlink_session *session, const uint8_t *pdu)
+void logout_on_response(struct netlink_session *session, const uint8_t *pdu)
 {
 	struct iscsi_logout_response response;
 
-	if (session->state != NETLINK_SESSION_LEAVING)
+	if (session->state != NETLINK_SESSION_LOGGING_OUT)
 		return;
 	if (iscsi_logout_response_decode(&response, pdu, NULL) == 0)
 		session->counters.time2wait_s = response.time2wait_s;
-	leave_behind(session);
+	finish_logout(session);
 }
 
 void logout_on_unbound(struct netlink_session *session)
@@ -219,13 +219,13 @@ void logout_on_unbound(struct netlink_session *session)
  * The timer performs the remaining steps. Callbacks must not run from inside this call, and I/O may
  * still be on its way down to the session.
  */
-void netlink_session_leave(struct netlink_session *session, uint32_t drain_ms)
+void netlink_session_start_logout(struct netlink_session *session, uint32_t drain_ms)
 {
 	const uint64_t now_ms = netlink_session_now_ms(session->all);
 
 	session->state = NETLINK_SESSION_DRAINING;
 	session->deadline_ms = now_ms + drain_ms;
-	netlink_session_wake(session, now_ms + DRAIN_LOOK_MS);
+	netlink_session_set_timer(session, now_ms + DRAIN_POLL_MS);
 }
 
 void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session_id,
@@ -235,10 +235,10 @@ void netlink_sessions_logout(struct netlink_sessions *sessions, uint32_t session
 
 	if (!session)
 		return;
-	session->for_good = !keep;
+	session->destroy_on_logout = !keep;
 	/* Only a session that is up has commands to wait for. */
 	if (session->state == NETLINK_SESSION_UP)
-		netlink_session_leave(session, drain_ms);
+		netlink_session_start_logout(session, drain_ms);
 	else if (!keep)
 		netlink_sessions_destroy(sessions, session_id);
 }
@@ -252,18 +252,18 @@ void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t sessio
 	session->ending = true;
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
-		netlink_session_leave(session, 0);
+		netlink_session_start_logout(session, 0);
 		break;
 	case NETLINK_SESSION_WAITING:
 	case NETLINK_SESSION_OPENING:
 	case NETLINK_SESSION_LOGIN:
-		netlink_session_end(session);
+		netlink_session_teardown(session);
 		break;
 	case NETLINK_SESSION_STARTING: /* these states check ->ending later */
 	case NETLINK_SESSION_DRAINING:
 	case NETLINK_SESSION_UNBINDING:
-	case NETLINK_SESSION_LEAVING:
-	case NETLINK_SESSION_ENDING:
+	case NETLINK_SESSION_LOGGING_OUT:
+	case NETLINK_SESSION_DESTROYING:
 		break;
 	}
 }

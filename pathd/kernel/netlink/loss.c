@@ -32,7 +32,7 @@ static void run_unstore(struct netlink_session_job *job)
 }
 
 /* Add the TCP byte counters to the session's totals, because they are lost with the connection. */
-static void keep_counters(struct netlink_session *session)
+static void save_counters(struct netlink_session *session)
 {
 	struct tcp_info info = { 0 };
 	socklen_t length = sizeof(info);
@@ -50,14 +50,14 @@ static void keep_counters(struct netlink_session *session)
  */
 void connection_close(struct netlink_session *session)
 {
-	const struct sockaddr nobody = { .sa_family = AF_UNSPEC };
+	const struct sockaddr unspecified = { .sa_family = AF_UNSPEC };
 
-	netlink_session_sleep(session);
+	netlink_session_stop_timer(session);
 	if (session->fd < 0)
 		return;
-	keep_counters(session);
+	save_counters(session);
 	shutdown(session->fd, SHUT_RDWR);
-	connect(session->fd, &nobody, sizeof(nobody));
+	connect(session->fd, &unspecified, sizeof(unspecified));
 	close(session->fd);
 	session->fd = -1;
 }
@@ -77,7 +77,7 @@ void netlink_session_stop(struct netlink_session *session,
 	job_submit(job);
 }
 
-void netlink_session_tell_down(struct netlink_session *session, enum plane_down reason,
+void netlink_session_report_down(struct netlink_session *session, enum plane_down reason,
 			       const struct fault *fault)
 {
 	struct netlink_sessions *all = session->all;
@@ -90,7 +90,7 @@ void netlink_session_tell_down(struct netlink_session *session, enum plane_down 
 }
 
 /* Refine the cause with SO_ERROR. The kernel initiator reports every TCP failure as "closed". */
-static void ask_tcp(const struct netlink_session *session, enum plane_down *reason,
+static void refine_reason(const struct netlink_session *session, enum plane_down *reason,
 		    struct fault *fault)
 {
 	socklen_t length = sizeof(int);
@@ -114,36 +114,36 @@ static void ask_tcp(const struct netlink_session *session, enum plane_down *reas
 void netlink_session_lost(struct netlink_session *session, enum plane_down reason,
 			  const struct fault *fault)
 {
-	struct fault told = *fault;
+	struct fault reported = *fault;
 
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
 	case NETLINK_SESSION_DRAINING:
 	case NETLINK_SESSION_UNBINDING:
-	case NETLINK_SESSION_LEAVING:
-		ask_tcp(session, &reason, &told);
-		if (session->state == NETLINK_SESSION_LEAVING)
+	case NETLINK_SESSION_LOGGING_OUT:
+		refine_reason(session, &reason, &reported);
+		if (session->state == NETLINK_SESSION_LOGGING_OUT)
 			reason = PLANE_DOWN_LOGOUT;
 		connection_close(session);
 		session->state = NETLINK_SESSION_WAITING;
 		if (session->ending)
-			netlink_session_end(session);
+			netlink_session_teardown(session);
 		else
 			netlink_session_stop(session, NULL);
-		netlink_session_tell_down(session, reason, &told);
+		netlink_session_report_down(session, reason, &reported);
 		break;
 	case NETLINK_SESSION_STARTING:
 		session->loss.happened = true;
 		session->loss.reason = reason;
-		session->loss.fault = told;
+		session->loss.fault = reported;
 		break;
 	case NETLINK_SESSION_LOGIN:
-		login_broke(session, &told);
+		login_report_failure(session, &reported);
 		break;
 	/* The error is from the previous connection. If it is not, the login times out. */
 	case NETLINK_SESSION_OPENING:
 	case NETLINK_SESSION_WAITING:
-	case NETLINK_SESSION_ENDING:
+	case NETLINK_SESSION_DESTROYING:
 		break;
 	}
 }
@@ -153,7 +153,7 @@ static void on_dropped(struct netlink_session *session, struct netlink_session_j
 	struct fault fault;
 
 	fault_set(&fault, -ECONNABORTED, "dropped");
-	netlink_session_tell_down(session, PLANE_DOWN_DROPPED, &fault);
+	netlink_session_report_down(session, PLANE_DOWN_DROPPED, &fault);
 }
 
 void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_id)
@@ -168,12 +168,12 @@ void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_i
 	case NETLINK_SESSION_UP:
 	case NETLINK_SESSION_DRAINING:
 	case NETLINK_SESSION_UNBINDING:
-	case NETLINK_SESSION_LEAVING:
+	case NETLINK_SESSION_LOGGING_OUT:
 		connection_close(session);
 		session->state = NETLINK_SESSION_WAITING;
 		netlink_session_stop(session, on_dropped);
 		if (session->ending)
-			netlink_session_end(session);
+			netlink_session_teardown(session);
 		break;
 	case NETLINK_SESSION_STARTING:
 		netlink_session_lost(session, PLANE_DOWN_DROPPED, &fault);
@@ -181,7 +181,7 @@ void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_i
 	case NETLINK_SESSION_WAITING:
 	case NETLINK_SESSION_OPENING:
 	case NETLINK_SESSION_LOGIN:
-	case NETLINK_SESSION_ENDING:
+	case NETLINK_SESSION_DESTROYING:
 		break;
 	}
 }
@@ -208,7 +208,7 @@ static bool take_sample(const struct netlink_session *session, struct watch_samp
 		.received_bytes = info.tcpi_bytes_received,
 		.acknowledged_bytes = info.tcpi_bytes_acked,
 		.busy_us = info.tcpi_busy_time,
-		.heard_ms_ago = MIN_OF(info.tcpi_last_data_recv, info.tcpi_last_ack_recv),
+		.received_ms_ago = MIN_OF(info.tcpi_last_data_recv, info.tcpi_last_ack_recv),
 		.sent_ms_ago = info.tcpi_last_data_sent,
 		.sending = info.tcpi_unacked > 0 || info.tcpi_notsent_bytes > 0,
 	};
@@ -225,7 +225,7 @@ void netlink_session_watch(struct netlink_session *session)
 		return;
 	watch_start(&session->watch, session->timers.path_timeout_ms,
 		    session->timers.nop_interval_ms, &sample);
-	netlink_session_wake(session, sample.now_ms);
+	netlink_session_set_timer(session, sample.now_ms);
 }
 
 static void on_pinged(struct netlink_session *session, struct netlink_session_job *job)
@@ -268,14 +268,14 @@ void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t s
 	if (waited_ms < session->timers.command_timeout_ms)
 		return;
 	session->overdue_ms = waited_ms;
-	netlink_session_wake(session, now_ms);
+	netlink_session_set_timer(session, now_ms);
 }
 
 /*
  * If a command is overdue although none is outstanding, the target keeps its command window closed.
  * Fail the connection and return true in that case.
  */
-static bool is_shut(struct netlink_session *session)
+static bool fail_if_window_closed(struct netlink_session *session)
 {
 	const uint32_t waited_ms = session->overdue_ms;
 	struct fault fault;
@@ -288,28 +288,28 @@ static bool is_shut(struct netlink_session *session)
 	return true;
 }
 
-void netlink_session_look(struct netlink_session *session)
+void netlink_session_check(struct netlink_session *session)
 {
 	struct watch_sample sample;
-	bool closed, asks;
+	bool closed, needs_busy;
 	struct fault fault;
 	uint64_t next_ms;
 
-	if (is_shut(session) || !take_sample(session, &sample, &closed))
+	if (fail_if_window_closed(session) || !take_sample(session, &sample, &closed))
 		return;
 	if (closed) {
 		fault_set(&fault, -ECONNRESET, "the connection was closed");
 		netlink_session_lost(session, PLANE_DOWN_RESET, &fault);
 		return;
 	}
-	asks = watch_note(&session->watch, &sample);
-	switch (watch_judge(&session->watch, sample.now_ms,
-			    asks && sysfs_read_busy(session->busy_fd) > 0, &next_ms)) {
-	case WATCH_WELL:
-		netlink_session_wake(session, next_ms);
+	needs_busy = watch_add_sample(&session->watch, &sample);
+	switch (watch_next_action(&session->watch, sample.now_ms,
+			    needs_busy && sysfs_read_busy(session->busy_fd) > 0, &next_ms)) {
+	case WATCH_ALIVE:
+		netlink_session_set_timer(session, next_ms);
 		break;
 	case WATCH_PING:
-		netlink_session_wake(session, next_ms);
+		netlink_session_set_timer(session, next_ms);
 		send_ping(session);
 		break;
 	case WATCH_DEAD:

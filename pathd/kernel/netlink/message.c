@@ -20,8 +20,8 @@
 #define AT_EVENT (HEADER_BYTES + 0)
 #define AT_IF_ERROR (HEADER_BYTES + 4)
 #define AT_TRANSPORT (HEADER_BYTES + 8)
-#define AT_ASKED (HEADER_BYTES + 16) /* union u: 24 bytes */
-#define AT_ANSWER (HEADER_BYTES + 40) /* union r: 16 bytes */
+#define AT_REQUEST (HEADER_BYTES + 16) /* union u: 24 bytes */
+#define AT_REPLY (HEADER_BYTES + 40) /* union r: 16 bytes */
 #define AT_PAYLOAD (HEADER_BYTES + UEVENT_BYTES)
 
 /* Values of the kernel's enum iscsi_uevent_e. */
@@ -85,7 +85,7 @@ static uint8_t *add_for(struct netlink_batch *batch, enum netlink_command comman
 {
 	uint8_t *at = add(batch, command, payload);
 
-	put_u32(at + AT_ASKED, sid);
+	put_u32(at + AT_REQUEST, sid);
 	return at;
 }
 
@@ -94,9 +94,9 @@ void netlink_create_session(struct netlink_batch *batch, uint32_t initial_cmd_sn
 {
 	uint8_t *at = add(batch, NETLINK_CREATE_SESSION, 0);
 
-	put_u32(at + AT_ASKED, initial_cmd_sn);
-	put_u16(at + AT_ASKED + 4, commands_max);
-	put_u16(at + AT_ASKED + 6, queue_depth);
+	put_u32(at + AT_REQUEST, initial_cmd_sn);
+	put_u16(at + AT_REQUEST + 4, commands_max);
+	put_u16(at + AT_REQUEST + 6, queue_depth);
 }
 
 void netlink_create_connection(struct netlink_batch *batch, uint32_t sid)
@@ -108,8 +108,8 @@ void netlink_bind(struct netlink_batch *batch, uint32_t sid, int fd)
 {
 	uint8_t *at = add_for(batch, NETLINK_BIND, sid, 0);
 
-	put_u64(at + AT_ASKED + 8, (uint64_t)fd);
-	put_u32(at + AT_ASKED + 16, 1); /* is_leading */
+	put_u64(at + AT_REQUEST + 8, (uint64_t)fd);
+	put_u32(at + AT_REQUEST + 16, 1); /* is_leading */
 }
 
 void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_parameter parameter,
@@ -120,8 +120,8 @@ void netlink_set_text(struct netlink_batch *batch, uint32_t sid, enum netlink_pa
 
 	assert(length <= VALUE_MAX);
 	at = add_for(batch, NETLINK_SET_PARAMETER, sid, length);
-	put_u32(at + AT_ASKED + 8, parameter);
-	put_u32(at + AT_ASKED + 12, (uint32_t)length);
+	put_u32(at + AT_REQUEST + 8, parameter);
+	put_u32(at + AT_REQUEST + 12, (uint32_t)length);
 	memcpy(at + AT_PAYLOAD, value, length);
 }
 
@@ -143,7 +143,7 @@ void netlink_stop(struct netlink_batch *batch, uint32_t sid, enum netlink_stop h
 {
 	uint8_t *at = add_for(batch, NETLINK_STOP, sid, 0);
 
-	put_u32(at + AT_ASKED + 16, how);
+	put_u32(at + AT_REQUEST + 16, how);
 }
 
 void netlink_send_pdu(struct netlink_batch *batch, uint32_t sid, const uint8_t *pdu, size_t length)
@@ -152,8 +152,8 @@ void netlink_send_pdu(struct netlink_batch *batch, uint32_t sid, const uint8_t *
 
 	assert(length >= ISCSI_BHS_BYTES && length <= ISCSI_BHS_BYTES + NETLINK_PDU_DATA_MAX);
 	at = add_for(batch, NETLINK_SEND_PDU, sid, length);
-	put_u32(at + AT_ASKED + 8, ISCSI_BHS_BYTES);
-	put_u32(at + AT_ASKED + 12, (uint32_t)(length - ISCSI_BHS_BYTES));
+	put_u32(at + AT_REQUEST + 8, ISCSI_BHS_BYTES);
+	put_u32(at + AT_REQUEST + 12, (uint32_t)(length - ISCSI_BHS_BYTES));
 	memcpy(at + AT_PAYLOAD, pdu, length);
 }
 
@@ -172,7 +172,7 @@ void netlink_destroy_session(struct netlink_batch *batch, uint32_t sid)
 	add_for(batch, NETLINK_DESTROY_SESSION, sid, 0);
 }
 
-void netlink_batch_address(struct netlink_batch *batch, uint64_t transport)
+void netlink_batch_set_transport(struct netlink_batch *batch, uint64_t transport)
 {
 	size_t at = 0;
 
@@ -182,13 +182,13 @@ void netlink_batch_address(struct netlink_batch *batch, uint64_t transport)
 	}
 }
 
-void netlink_batch_assign(struct netlink_batch *batch, uint32_t sid)
+void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid)
 {
 	size_t at = 0;
 
 	for (size_t i = 0; i < batch->count; i++) {
 		assert(batch->commands[i] != NETLINK_CREATE_SESSION);
-		put_u32(batch->bytes + at + AT_ASKED, sid);
+		put_u32(batch->bytes + at + AT_REQUEST, sid);
 		at += netlink_message_step(batch->bytes + at, batch->length - at);
 	}
 }
@@ -210,26 +210,26 @@ int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_comma
 {
 	const int result = check_message(bytes, length, fault);
 	uint32_t event;
-	int told = 0;
+	int status = 0;
 
 	if (result < 0)
 		return result;
 	event = get_u32(bytes + AT_EVENT);
 	*out = (struct netlink_reply){ 0 };
 	if (event == EVENT_IF_ERROR)
-		told = (int)get_u32(bytes + AT_IF_ERROR);
+		status = (int)get_u32(bytes + AT_IF_ERROR);
 	else if (event != (uint32_t)command)
 		return fault_set(fault, -EBADMSG, "netlink reply %u to command %u", event, command);
 	else if (command == NETLINK_BIND || command == NETLINK_START ||
 		 command == NETLINK_SEND_PDU)
-		told = (int)get_u32(bytes + AT_ANSWER);
+		status = (int)get_u32(bytes + AT_REPLY);
 	/* Report an error that has no valid errno as -EIO. */
-	if (told > 0 || (event == EVENT_IF_ERROR && told == 0))
-		told = -EIO;
-	out->result = told;
-	if (told == 0 && command == NETLINK_CREATE_SESSION) {
-		out->sid = get_u32(bytes + AT_ANSWER);
-		out->host = get_u32(bytes + AT_ANSWER + 4);
+	if (status > 0 || (event == EVENT_IF_ERROR && status == 0))
+		status = -EIO;
+	out->result = status;
+	if (status == 0 && command == NETLINK_CREATE_SESSION) {
+		out->sid = get_u32(bytes + AT_REPLY);
+		out->host = get_u32(bytes + AT_REPLY + 4);
 	}
 	return 0;
 }
@@ -237,18 +237,18 @@ int netlink_reply_decode(const uint8_t *bytes, size_t length, enum netlink_comma
 /* The kernel pads the data, so take its length from the DataSegmentLength in the BHS. */
 static int decode_pdu(const uint8_t *bytes, struct netlink_event *out, struct fault *fault)
 {
-	const size_t room = get_u32(bytes + AT_LENGTH) - AT_PAYLOAD;
+	const size_t available = get_u32(bytes + AT_LENGTH) - AT_PAYLOAD;
 	const uint8_t *pdu = bytes + AT_PAYLOAD;
 	size_t data;
 
-	if (room < ISCSI_BHS_BYTES)
-		return fault_set(fault, -EBADMSG, "netlink message with a PDU of %zu bytes", room);
+	if (available < ISCSI_BHS_BYTES)
+		return fault_set(fault, -EBADMSG, "netlink message with a PDU of %zu bytes", available);
 	data = get_be24(pdu + 5);
-	if (data > room - ISCSI_BHS_BYTES)
+	if (data > available - ISCSI_BHS_BYTES)
 		return fault_set(fault, -EBADMSG, "netlink message with %zu of %zu bytes of a PDU",
-				 room, data + ISCSI_BHS_BYTES);
+				 available, data + ISCSI_BHS_BYTES);
 	out->kind = NETLINK_EVENT_PDU;
-	out->sid = get_u32(bytes + AT_ANSWER);
+	out->sid = get_u32(bytes + AT_REPLY);
 	out->pdu = pdu;
 	out->pdu_length = ISCSI_BHS_BYTES + data;
 	return 0;
@@ -267,21 +267,21 @@ int netlink_event_decode(const uint8_t *bytes, size_t length, struct netlink_eve
 		return decode_pdu(bytes, out, fault);
 	case EVENT_CONN_ERROR:
 		out->kind = NETLINK_EVENT_ERROR;
-		out->sid = get_u32(bytes + AT_ANSWER);
-		out->error = get_u32(bytes + AT_ANSWER + 8);
+		out->sid = get_u32(bytes + AT_REPLY);
+		out->error = get_u32(bytes + AT_REPLY + 8);
 		break;
 	case EVENT_CREATE_SESSION:
 		out->kind = NETLINK_EVENT_CREATED;
-		out->sid = get_u32(bytes + AT_ANSWER);
+		out->sid = get_u32(bytes + AT_REPLY);
 		break;
 	case EVENT_UNBIND_SESSION:
 		out->kind = NETLINK_EVENT_UNBOUND;
-		out->sid = get_u32(bytes + AT_ANSWER);
+		out->sid = get_u32(bytes + AT_REPLY);
 		break;
 	case EVENT_DESTROY_SESSION:
 		/* Only this event has the host number before the session ID. */
 		out->kind = NETLINK_EVENT_DESTROYED;
-		out->sid = get_u32(bytes + AT_ANSWER + 4);
+		out->sid = get_u32(bytes + AT_REPLY + 4);
 		break;
 	default: /* ignore events of newer kernels */
 		break;

@@ -98,13 +98,13 @@ void netlink_destroy_connection(struct netlink_batch *batch, uint32_t sid);
 void netlink_destroy_session(struct netlink_batch *batch, uint32_t sid);
 
 /** Write the transport handle into all messages. It is not known yet when they are built. */
-void netlink_batch_address(struct netlink_batch *batch, uint64_t transport);
+void netlink_batch_set_transport(struct netlink_batch *batch, uint64_t transport);
 
 /**
  * Write the session ID into all messages, for a batch that was built before the session existed.
  * The batch must not contain CREATE_SESSION.
  */
-void netlink_batch_assign(struct netlink_batch *batch, uint32_t sid);
+void netlink_batch_set_sid(struct netlink_batch *batch, uint32_t sid);
 
 /** The reply to one command. */
 struct netlink_reply {

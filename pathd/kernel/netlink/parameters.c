@@ -10,7 +10,7 @@
 
 #define MARK "pathd:"
 #define KERNEL_COMMANDS_MAX 4096 /* ISCSI_TOTAL_CMDS_MAX in the kernel's libiscsi */
-#define KERNEL_COMMANDS_KEPT 15  /* ISCSI_MGMT_CMDS_MAX: not available for SCSI */
+#define KERNEL_COMMANDS_RESERVED 15  /* ISCSI_MGMT_CMDS_MAX: not available for SCSI */
 
 char *netlink_session_mark_format(const struct netlink_session_mark *mark,
 				  char text[NETLINK_SESSION_MARK_SIZE])
@@ -50,7 +50,7 @@ struct netlink_session_depth netlink_session_depth_of(uint32_t slots)
 {
 	struct netlink_session_depth depth = { .commands_max = 32 };
 
-	while (depth.commands_max < slots + KERNEL_COMMANDS_KEPT &&
+	while (depth.commands_max < slots + KERNEL_COMMANDS_RESERVED &&
 	       depth.commands_max < KERNEL_COMMANDS_MAX)
 		depth.commands_max *= 2;
 	depth.queue_depth = (uint16_t)MIN_OF(slots, (uint32_t)NETLINK_SESSIONS_DEPTH_MAX);

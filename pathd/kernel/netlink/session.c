@@ -15,12 +15,12 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 	switch (session->state) {
 	case NETLINK_SESSION_UP:
-		netlink_session_look(session);
+		netlink_session_check(session);
 		break;
 	case NETLINK_SESSION_DRAINING:
 	case NETLINK_SESSION_UNBINDING:
-	case NETLINK_SESSION_LEAVING:
-	case NETLINK_SESSION_ENDING:
+	case NETLINK_SESSION_LOGGING_OUT:
+	case NETLINK_SESSION_DESTROYING:
 		logout_on_timer(session);
 		break;
 	case NETLINK_SESSION_STARTING:
@@ -40,13 +40,13 @@ uint64_t netlink_session_now_ms(const struct netlink_sessions *all)
 	return now_us / 1000;
 }
 
-void netlink_session_wake(struct netlink_session *session, uint64_t at_ms)
+void netlink_session_set_timer(struct netlink_session *session, uint64_t at_ms)
 {
 	sd_event_source_set_time(session->timer, at_ms * 1000);
 	sd_event_source_set_enabled(session->timer, SD_EVENT_ONESHOT);
 }
 
-void netlink_session_sleep(struct netlink_session *session)
+void netlink_session_stop_timer(struct netlink_session *session)
 {
 	sd_event_source_set_enabled(session->timer, SD_EVENT_OFF);
 }
@@ -75,7 +75,7 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 		free(session);
 		return NULL;
 	}
-	netlink_session_sleep(session);
+	netlink_session_stop_timer(session);
 	all->by_id[session_id] = session;
 	return session;
 }
@@ -109,7 +109,7 @@ void netlink_session_register(struct netlink_session *session, uint32_t sid, uin
 
 void netlink_session_free(struct netlink_session *session)
 {
-	login_forget(session);
+	login_discard(session);
 	closep(&session->fd);
 	closep(&session->busy_fd);
 	list_remove(&session->by_sid);
@@ -121,7 +121,7 @@ void netlink_session_release(struct netlink_session *session)
 {
 	session->all->by_id[session->session_id] = NULL;
 	list_remove(&session->by_sid);
-	netlink_session_sleep(session);
+	netlink_session_stop_timer(session);
 	session->released = true;
 	if (session->jobs == 0)
 		netlink_session_free(session);
@@ -192,7 +192,7 @@ struct netlink_session_job *job_new(struct netlink_sessions *all, struct netlink
 	job->session = session;
 	job->job.run = run_job;
 	job->job.done = finish_job;
-	job->job.lane = POOL_LANE_ANY;
+	job->job.lane = POOL_QUEUE_ANY;
 	job->run = job_run_batch;
 	job->done = done;
 	job->fd = -1;

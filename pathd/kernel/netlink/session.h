@@ -23,11 +23,11 @@ enum netlink_session_state {
 	NETLINK_SESSION_UP,
 	NETLINK_SESSION_DRAINING,  /* logout: waiting for commands to complete */
 	NETLINK_SESSION_UNBINDING, /* logout: removing the disks */
-	NETLINK_SESSION_LEAVING,   /* logout: waiting for the Logout Response */
+	NETLINK_SESSION_LOGGING_OUT,   /* logout: waiting for the Logout Response */
 	NETLINK_SESSION_WAITING,   /* no connection; waiting for login_open() */
 	NETLINK_SESSION_OPENING,   /* binding a socket for a login */
 	NETLINK_SESSION_LOGIN,     /* exchanging Login PDUs */
-	NETLINK_SESSION_ENDING,    /* destroying the kernel session */
+	NETLINK_SESSION_DESTROYING,    /* destroying the kernel session */
 };
 
 /** A connection failure whose handling is deferred until the running job has finished. */
@@ -55,7 +55,7 @@ struct netlink_session {
 	enum netlink_session_state state;
 	uint32_t nexus;    /* nexus number given at attach; 0 if not attached */
 	bool ending;       /* destroy the session as soon as possible */
-	bool for_good;     /* destroy it when the logout has drained its commands */
+	bool destroy_on_logout;     /* destroy it when the logout has drained its commands */
 	bool released;     /* removed from the tables; freed after its last job */
 	unsigned int jobs; /* executor jobs in flight */
 	struct plane_session_names names;
@@ -108,11 +108,11 @@ struct netlink_session_job {
 };
 
 /** A connection error that arrived before pathd knew the ID of the new session. */
-struct netlink_session_stray {
+struct netlink_early_error {
 	uint32_t sid;
 	uint32_t error;
 };
-#define NETLINK_SESSION_STRAYS 64
+#define NETLINK_EARLY_ERRORS_MAX 64
 
 /** A kernel session that existed when the daemon started. */
 struct netlink_session_found {
@@ -137,8 +137,8 @@ struct netlink_sessions {
 	sd_event_source *resync_timer;
 	bool resyncing;
 	bool resync_again; /* more events were lost during the resync */
-	struct netlink_session_stray strays[NETLINK_SESSION_STRAYS];
-	size_t stray_next;
+	struct netlink_early_error early_errors[NETLINK_EARLY_ERRORS_MAX];
+	size_t early_error_next;
 	struct netlink_session_found *found;
 	size_t found_count;
 	struct list by_sid[NETLINK_SESSION_BUCKETS];
@@ -168,8 +168,8 @@ void job_free(struct netlink_session_job *job);
 void job_run_batch(struct netlink_session_job *job);
 
 uint64_t netlink_session_now_ms(const struct netlink_sessions *all);
-void netlink_session_wake(struct netlink_session *session, uint64_t at_ms);
-void netlink_session_sleep(struct netlink_session *session);
+void netlink_session_set_timer(struct netlink_session *session, uint64_t at_ms);
+void netlink_session_stop_timer(struct netlink_session *session);
 
 /* ---- hold.c ---- */
 
@@ -177,7 +177,7 @@ void netlink_session_sleep(struct netlink_session *session);
  * Set the kernel's recovery_tmo to ->hold_s.
  * @shorter: the value decreased, so apply it also to the I/O that the kernel is holding now
  */
-void hold_tell(struct netlink_session *session, bool shorter);
+void hold_apply(struct netlink_session *session, bool shorter);
 
 /* ---- attach.c ---- */
 
@@ -192,9 +192,9 @@ void netlink_session_up(struct netlink_session *session);
 
 void login_on_pdu(struct netlink_session *session, const uint8_t *pdu, size_t length);
 /** Report to the owner of the login that its connection failed. */
-void login_broke(struct netlink_session *session, const struct fault *fault);
+void login_report_failure(struct netlink_session *session, const struct fault *fault);
 /** Stop the login callbacks and drop the unsent requests. */
-void login_forget(struct netlink_session *session);
+void login_discard(struct netlink_session *session);
 
 /* ---- loss.c: connection failure ---- */
 
@@ -210,18 +210,18 @@ void connection_close(struct netlink_session *session);
 void netlink_session_stop(struct netlink_session *session,
 			  void (*done)(struct netlink_session *session,
 				       struct netlink_session_job *job));
-void netlink_session_tell_down(struct netlink_session *session, enum plane_down reason,
+void netlink_session_report_down(struct netlink_session *session, enum plane_down reason,
 			       const struct fault *fault);
 void netlink_session_watch(struct netlink_session *session);
-void netlink_session_look(struct netlink_session *session);
+void netlink_session_check(struct netlink_session *session);
 
 /* ---- logout.c: logout and session removal ---- */
 
-void netlink_session_leave(struct netlink_session *session, uint32_t drain_ms);
-void netlink_session_end(struct netlink_session *session);
+void netlink_session_start_logout(struct netlink_session *session, uint32_t drain_ms);
+void netlink_session_teardown(struct netlink_session *session);
 /** Handle the removal of the kernel session: report it and release @session. */
 void netlink_session_gone(struct netlink_session *session);
-void logout_on_answer(struct netlink_session *session, const uint8_t *pdu);
+void logout_on_response(struct netlink_session *session, const uint8_t *pdu);
 void logout_on_unbound(struct netlink_session *session);
 void logout_on_timer(struct netlink_session *session);
 

@@ -118,8 +118,8 @@ void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session
 		return;
 	if (session->fd >= 0) {
 		connection_prepare(session->fd, timers);
-		watch_retime(&session->watch, timers->path_timeout_ms, timers->nop_interval_ms);
-		netlink_session_wake(session, netlink_session_now_ms(sessions));
+		watch_set_timeouts(&session->watch, timers->path_timeout_ms, timers->nop_interval_ms);
+		netlink_session_set_timer(session, netlink_session_now_ms(sessions));
 	}
 	job = job_new(sessions, session, NULL);
 	if (!job)

@@ -9,7 +9,7 @@
 #include "notify.h"
 
 /* Our own limit. The service manager may itself be blocked on one of our disks. */
-#define PATIENCE_MS 1000
+#define NOTIFY_TIMEOUT_MS 1000
 
 void store_name(uint32_t sid, char name[32])
 {
@@ -20,9 +20,9 @@ void store_name(uint32_t sid, char name[32])
  * The service manager may be slow during a burst, so wait for it. If it is stuck, only the first
  * message waits.
  */
-static void tell(struct netlink_sessions *all, const char *text, int fd)
+static void notify_manager(struct netlink_sessions *all, const char *text, int fd)
 {
-	all->store_hangs = notify_send(text, fd, all->store_hangs ? 0 : PATIENCE_MS) == -EAGAIN;
+	all->store_hangs = notify_send(text, fd, all->store_hangs ? 0 : NOTIFY_TIMEOUT_MS) == -EAGAIN;
 }
 
 void store_put(struct netlink_sessions *all, const char *name, int fd)
@@ -34,7 +34,7 @@ void store_put(struct netlink_sessions *all, const char *name, int fd)
 	 * that.
 	 */
 	snprintf(text, sizeof(text), "FDSTORE=1\nFDNAME=%s\nFDPOLL=0", name);
-	tell(all, text, fd);
+	notify_manager(all, text, fd);
 }
 
 void store_remove(struct netlink_sessions *all, const char *name)
@@ -42,7 +42,7 @@ void store_remove(struct netlink_sessions *all, const char *name)
 	char text[96];
 
 	snprintf(text, sizeof(text), "FDSTOREREMOVE=1\nFDNAME=%s", name);
-	tell(all, text, -1);
+	notify_manager(all, text, -1);
 }
 
 void store_visit(void (*visit)(void *owner, const char *name, int fd), void *owner)

@@ -65,7 +65,7 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 	    (strcmp(target, "UNBOUND") == 0 || strcmp(target, "UNBINDING") == 0))
 		return SYSFS_SESSION_ENDING;
 	if (read_connection(sid, "state", connection, sizeof(connection)) < 0)
-		return SYSFS_SESSION_HALF;
+		return SYSFS_SESSION_NO_CONNECTION;
 	if (strcmp(session, "LOGGED_IN") == 0 && strcmp(connection, "up") == 0)
 		return SYSFS_SESSION_LOGGED_IN;
 	return SYSFS_SESSION_WAITING;
@@ -106,7 +106,7 @@ static bool find_host(uint32_t sid, uint32_t *host)
  * "creator" is the netlink port that created the session: a process ID, or -1. pathd uses -1 so
  * that iscsid leaves its sessions alone. Only one pathd runs at a time, so that creator has exited.
  */
-static bool maker_ended(uint32_t sid)
+static bool creator_has_exited(uint32_t sid)
 {
 	char text[32];
 	long pid;
@@ -140,7 +140,7 @@ static bool has_text(uint32_t sid, const char *name)
  * iscsi_tcp. open-iscsi, including iscsistart, uses 00023dh followed by the session ID. Before 2017
  * it used only one byte of the session ID.
  */
-static struct iscsi_isid isid_of_others(uint32_t sid)
+static struct iscsi_isid open_iscsi_isid(uint32_t sid)
 {
 	return (struct iscsi_isid){
 		{ 0x00, 0x02, 0x3d, (uint8_t)(sid >> 16), (uint8_t)(sid >> 8), (uint8_t)sid }
@@ -182,7 +182,7 @@ static void read_names(uint32_t sid, uint32_t host, struct plane_found *found)
 	    !netlink_session_mark_parse(text, &mark)) {
 		found->chap = has_text(sid, "username");
 		found->mutual_chap = found->chap && has_text(sid, "username_in");
-		found->negotiated.isid = isid_of_others(sid);
+		found->negotiated.isid = open_iscsi_isid(sid);
 		read_interface(host, names->from);
 		return;
 	}
@@ -217,7 +217,7 @@ static void read_negotiated(uint32_t sid, struct iscsi_negotiated *negotiated,
 	negotiated->portal_group = address->tag;
 }
 
-static uint32_t read_hold(uint32_t sid)
+static uint32_t read_recovery_timeout(uint32_t sid)
 {
 	char text[32];
 
@@ -238,12 +238,12 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 	};
 	if (!find_host(sid, &out->host) || !is_software(out->host))
 		return -ENOENT;
-	out->hold_s = read_hold(sid);
+	out->hold_s = read_recovery_timeout(sid);
 	out->local_port = (uint16_t)connection_number(sid, "local_port");
 	read_connection(sid, "address", out->peer, sizeof(out->peer));
 	snprintf(out->found.reached, sizeof(out->found.reached), "%s", out->peer);
 	out->found.reached_port = (uint16_t)connection_number(sid, "port");
-	out->orphan = maker_ended(sid);
+	out->orphan = creator_has_exited(sid);
 	read_names(sid, out->host, &out->found);
 	read_negotiated(sid, &out->found.negotiated, &out->found.names.address);
 	return 0;

@@ -17,7 +17,7 @@ enum sysfs_session {
 	SYSFS_SESSION_NONE,      /* the session does not exist */
 	SYSFS_SESSION_LOGGED_IN, /* its connection is up */
 	SYSFS_SESSION_WAITING,   /* FAILED or FREE, or its connection is not up */
-	SYSFS_SESSION_HALF,      /* it has no connection object */
+	SYSFS_SESSION_NO_CONNECTION,      /* it has no connection object */
 	SYSFS_SESSION_ENDING,    /* its SCSI target is being removed, or has been */
 };
 

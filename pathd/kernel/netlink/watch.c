@@ -3,11 +3,11 @@
 
 #include "base/array.h"
 
-#define LOOK_MIN_MS 10U
+#define SAMPLE_MIN_MS 10U
 /* Our own limit: time for the host to process queued packets, plus one round trip. */
-#define DOUBT_MS 20
+#define GRACE_MS 20
 /* Below TCP's minimum retransmission timeout: a retransmission hides when sending began. */
-#define LOOK_MAX_MS 100U
+#define SAMPLE_MAX_MS 100U
 
 static void note_counters(struct silence_watch *watch, const struct watch_sample *sample)
 {
@@ -29,13 +29,13 @@ void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t
 	note_counters(watch, sample);
 }
 
-void watch_retime(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms)
+void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms)
 {
 	watch->path_timeout_ms = path_timeout_ms;
 	watch->nop_interval_ms = nop_interval_ms;
 }
 
-static bool lives(const struct silence_watch *watch, const struct watch_sample *sample)
+static bool has_progress(const struct silence_watch *watch, const struct watch_sample *sample)
 {
 	return sample->received_bytes != watch->received_bytes ||
 	       sample->acknowledged_bytes != watch->acknowledged_bytes;
@@ -46,11 +46,11 @@ static uint64_t ago(uint64_t now_ms, uint64_t ms)
 	return ms < now_ms ? now_ms - ms : 0;
 }
 
-static uint32_t look_ms(const struct silence_watch *watch)
+static uint32_t sample_interval_ms(const struct silence_watch *watch)
 {
-	const uint32_t tenth_ms = MAX_OF(watch->path_timeout_ms / 10, LOOK_MIN_MS);
+	const uint32_t tenth_ms = MAX_OF(watch->path_timeout_ms / 10, SAMPLE_MIN_MS);
 
-	return MIN_OF(tenth_ms, LOOK_MAX_MS);
+	return MIN_OF(tenth_ms, SAMPLE_MAX_MS);
 }
 
 /*
@@ -63,13 +63,13 @@ static uint32_t look_ms(const struct silence_watch *watch)
  * transmission.
  */
 static uint64_t sending_since(const struct silence_watch *watch, const struct watch_sample *sample,
-			      bool lived)
+			      bool progressed)
 {
 	const uint64_t busy_ms = ago(sample->now_ms, (sample->busy_us - watch->busy_us) / 1000);
 	const uint64_t latest_ms = ago(sample->now_ms, sample->sent_ms_ago);
-	const uint64_t earliest_ms = ago(latest_ms, look_ms(watch));
+	const uint64_t earliest_ms = ago(latest_ms, sample_interval_ms(watch));
 
-	return lived ? MAX_OF(busy_ms, earliest_ms) : busy_ms;
+	return progressed ? MAX_OF(busy_ms, earliest_ms) : busy_ms;
 }
 
 static uint64_t silent_since(const struct silence_watch *watch)
@@ -82,12 +82,12 @@ static uint64_t quarter_ms(const struct silence_watch *watch)
 	return watch->path_timeout_ms / 4;
 }
 
-bool watch_note(struct silence_watch *watch, const struct watch_sample *sample)
+bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sample)
 {
-	const bool lived = lives(watch, sample);
+	const bool progressed = has_progress(watch, sample);
 
-	if (lived) {
-		watch->life_ms = MAX_OF(watch->life_ms, ago(sample->now_ms, sample->heard_ms_ago));
+	if (progressed) {
+		watch->life_ms = MAX_OF(watch->life_ms, ago(sample->now_ms, sample->received_ms_ago));
 		watch->awaits = false;
 	}
 	/*
@@ -98,22 +98,22 @@ bool watch_note(struct silence_watch *watch, const struct watch_sample *sample)
 		watch->ping = WATCH_PING_NONE;
 	if (sample->sending && !watch->awaits) {
 		watch->awaits = true;
-		watch->awaited_ms = sending_since(watch, sample, lived);
+		watch->awaited_ms = sending_since(watch, sample, progressed);
 	}
 	watch->sending = sample->sending;
-	watch->active = lived || sample->sending;
+	watch->active = progressed || sample->sending;
 	note_counters(watch, sample);
 	return !watch->sending && watch->ping == WATCH_PING_NONE &&
 	       sample->now_ms >= watch->life_ms + quarter_ms(watch);
 }
 
-static uint64_t soon(const struct silence_watch *watch, uint64_t now_ms)
+static uint64_t next_sample_ms(const struct silence_watch *watch, uint64_t now_ms)
 {
-	return now_ms + look_ms(watch);
+	return now_ms + sample_interval_ms(watch);
 }
 
 /* Decide the action while data or a ping is in flight. */
-static enum watch_verdict judge_awaiting(const struct silence_watch *watch, uint64_t now_ms,
+static enum watch_action action_while_waiting(const struct silence_watch *watch, uint64_t now_ms,
 					 uint64_t *next_ms)
 {
 	uint64_t dead_ms = silent_since(watch) + watch->path_timeout_ms;
@@ -129,21 +129,21 @@ static enum watch_verdict judge_awaiting(const struct silence_watch *watch, uint
 		dead_ms = UINT64_MAX;
 	if (now_ms >= dead_ms)
 		return WATCH_DEAD;
-	*next_ms = MIN_OF(dead_ms, soon(watch, now_ms));
-	return WATCH_WELL;
+	*next_ms = MIN_OF(dead_ms, next_sample_ms(watch, now_ms));
+	return WATCH_ALIVE;
 }
 
 /*
  * Request a ping. Silence is measured from @since_ms: the last sign of life, or the time of the
  * ping.
  */
-static enum watch_verdict ask(struct silence_watch *watch, uint64_t since_ms, uint64_t now_ms,
+static enum watch_action request_ping(struct silence_watch *watch, uint64_t since_ms, uint64_t now_ms,
 			      uint64_t *next_ms)
 {
 	watch->awaits = true;
 	watch->awaited_ms = since_ms;
-	watch->ping = WATCH_PING_WANTED;
-	*next_ms = soon(watch, now_ms);
+	watch->ping = WATCH_PING_REQUESTED;
+	*next_ms = next_sample_ms(watch, now_ms);
 	return WATCH_PING;
 }
 
@@ -151,54 +151,54 @@ static enum watch_verdict ask(struct silence_watch *watch, uint64_t since_ms, ui
  * A late sample means that this host stalled, so packets that arrived meanwhile may not have been
  * processed yet. Grant one grace period before declaring the connection dead.
  */
-static bool doubts(struct silence_watch *watch, uint64_t now_ms)
+static bool grant_grace(struct silence_watch *watch, uint64_t now_ms)
 {
-	const bool late = now_ms > watch->planned_ms + look_ms(watch) / 2;
-	const bool doubts = late && !watch->doubted;
+	const bool late = now_ms > watch->planned_ms + sample_interval_ms(watch) / 2;
+	const bool grant_grace = late && !watch->doubted;
 
-	watch->doubted = doubts;
-	return doubts;
+	watch->doubted = grant_grace;
+	return grant_grace;
 }
 
-static enum watch_verdict judge(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
+static enum watch_action choose_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
 				uint64_t *next_ms)
 {
 	const uint64_t quarter_at_ms = watch->life_ms + quarter_ms(watch);
 	const uint64_t nop_at_ms = watch->life_ms + watch->nop_interval_ms;
 
 	if (watch->sending || watch->ping != WATCH_PING_NONE)
-		return judge_awaiting(watch, now_ms, next_ms);
+		return action_while_waiting(watch, now_ms, next_ms);
 	if (now_ms >= quarter_at_ms && outstanding)
-		return ask(watch, watch->life_ms, now_ms, next_ms);
+		return request_ping(watch, watch->life_ms, now_ms, next_ms);
 	if (now_ms >= nop_at_ms)
-		return ask(watch, now_ms, now_ms, next_ms);
+		return request_ping(watch, now_ms, now_ms, next_ms);
 	watch->awaits = false;
 	if (watch->active)
-		*next_ms = soon(watch, now_ms);
+		*next_ms = next_sample_ms(watch, now_ms);
 	else if (now_ms < quarter_at_ms)
 		*next_ms = quarter_at_ms;
 	else
 		*next_ms = MIN_OF(now_ms + 3 * quarter_ms(watch), nop_at_ms);
-	return WATCH_WELL;
+	return WATCH_ALIVE;
 }
 
-enum watch_verdict watch_judge(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
+enum watch_action watch_next_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
 			       uint64_t *next_ms)
 {
-	enum watch_verdict verdict = judge(watch, now_ms, outstanding, next_ms);
+	enum watch_action action = choose_action(watch, now_ms, outstanding, next_ms);
 
-	if (verdict == WATCH_DEAD && doubts(watch, now_ms)) {
-		*next_ms = now_ms + DOUBT_MS;
-		verdict = WATCH_WELL;
+	if (action == WATCH_DEAD && grant_grace(watch, now_ms)) {
+		*next_ms = now_ms + GRACE_MS;
+		action = WATCH_ALIVE;
 	}
-	if (verdict != WATCH_DEAD)
+	if (action != WATCH_DEAD)
 		watch->planned_ms = *next_ms;
-	return verdict;
+	return action;
 }
 
 void watch_pinged(struct silence_watch *watch, uint64_t now_ms, bool sent)
 {
-	if (watch->ping != WATCH_PING_WANTED)
+	if (watch->ping != WATCH_PING_REQUESTED)
 		return;
 	watch->ping = sent ? WATCH_PING_SENT : WATCH_PING_NONE;
 	watch->ping_ms = now_ms;

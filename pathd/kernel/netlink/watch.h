@@ -21,14 +21,14 @@ struct watch_sample {
 	uint64_t received_bytes;     /* tcpi_bytes_received */
 	uint64_t acknowledged_bytes; /* tcpi_bytes_acked */
 	uint64_t busy_us;      /* tcpi_busy_time: total time with our data in flight */
-	uint32_t heard_ms_ago; /* the smaller of tcpi_last_data_recv and tcpi_last_ack_recv */
+	uint32_t received_ms_ago; /* the smaller of tcpi_last_data_recv and tcpi_last_ack_recv */
 	uint32_t sent_ms_ago;  /* tcpi_last_data_sent */
 	bool sending;          /* some of our data is unsent or unacknowledged */
 };
 
 enum watch_ping {
 	WATCH_PING_NONE,
-	WATCH_PING_WANTED, /* requested, but not yet passed to the kernel */
+	WATCH_PING_REQUESTED, /* requested, but not yet passed to the kernel */
 	WATCH_PING_SENT,   /* waiting for the response */
 };
 
@@ -49,8 +49,8 @@ struct silence_watch {
 	bool active; /* data moved between the last two samples, or is in flight */
 };
 
-enum watch_verdict {
-	WATCH_WELL,
+enum watch_action {
+	WATCH_ALIVE,
 	WATCH_PING, /* send a ping, then call watch_pinged() */
 	WATCH_DEAD,
 };
@@ -60,7 +60,7 @@ void watch_start(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t
 		 const struct watch_sample *sample);
 
 /** Change the timeouts. */
-void watch_retime(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms);
+void watch_set_timeouts(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_t nop_interval_ms);
 
 /**
  * watch_add_sample - record a sample. Call watch_next_action() afterwards.
@@ -68,14 +68,14 @@ void watch_retime(struct silence_watch *watch, uint32_t path_timeout_ms, uint32_
  * Returns true if the next action depends on whether SCSI commands are outstanding. That is more
  * expensive to find out, so the caller checks it only then.
  */
-bool watch_note(struct silence_watch *watch, const struct watch_sample *sample);
+bool watch_add_sample(struct silence_watch *watch, const struct watch_sample *sample);
 
 /**
  * watch_next_action - decide whether the connection is alive, needs a ping or is dead.
  * @outstanding: SCSI commands are outstanding; ignored if watch_add_sample() returned false
  * @next_ms: receives the monotonic time of the next sample; not set for WATCH_DEAD
  */
-enum watch_verdict watch_judge(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
+enum watch_action watch_next_action(struct silence_watch *watch, uint64_t now_ms, bool outstanding,
 			       uint64_t *next_ms);
 
 /** Report that the requested ping was sent or, if @sent is false, that it could not be sent. */

@@ -12,13 +12,13 @@ enum action {
 	ACTION_RESCAN,
 	ACTION_DELETE,
 	ACTION_DELETE_UNUSED,
-	ACTION_REVIVE,
+	ACTION_SET_RUNNING,
 	ACTION_TIMEOUTS,
 	ACTION_DEPTH,
 };
 
 struct action_job {
-	struct crew_job job;
+	struct worker_job job;
 	struct disks *disks;
 	enum action action;
 	uint32_t command_s; /* for ACTION_TIMEOUTS */
@@ -33,7 +33,7 @@ struct action_job {
 /*
  * A device that the kernel's error handler set offline stays offline until user space changes it.
  */
-static void revive(const struct disk_address *address)
+static void set_running(const struct disk_address *address)
 {
 	if (sysfs_read_state(address) == DISK_OFFLINE)
 		sysfs_write_attribute(address, "state", "running\n"); /* the newline is required */
@@ -69,9 +69,9 @@ static void set_depth(const struct disk_address *address, uint32_t depth)
 	while (sysfs_write_attribute(address, "queue_depth", text) == -EINVAL && (depth /= 2) > 0);
 }
 
-static void run_action(struct crew_job *crew_job)
+static void run_action(struct worker_job *worker_job)
 {
-	const struct action_job *job = container_of(crew_job, struct action_job, job);
+	const struct action_job *job = container_of(worker_job, struct action_job, job);
 
 	for (size_t i = 0; i < job->count; i++)
 		switch (job->action) {
@@ -82,11 +82,11 @@ static void run_action(struct crew_job *crew_job)
 			sysfs_write_attribute(&job->addresses[i], "delete", "1");
 			break;
 		case ACTION_DELETE_UNUSED:
-			if (!held_now(&job->addresses[i]))
+			if (!exclusive_open_is_busy(&job->addresses[i]))
 				sysfs_write_attribute(&job->addresses[i], "delete", "1");
 			break;
-		case ACTION_REVIVE:
-			revive(&job->addresses[i]);
+		case ACTION_SET_RUNNING:
+			set_running(&job->addresses[i]);
 			break;
 		case ACTION_TIMEOUTS:
 			set_timeouts(job, &job->addresses[i]);
@@ -104,9 +104,9 @@ static bool deletes(enum action action)
 	return action == ACTION_DELETE || action == ACTION_DELETE_UNUSED;
 }
 
-static void on_acted(struct crew_job *crew_job, bool ended)
+static void on_action_done(struct worker_job *worker_job, bool ended)
 {
-	struct action_job *job = container_of(crew_job, struct action_job, job);
+	struct action_job *job = container_of(worker_job, struct action_job, job);
 	struct disks *disks = job->disks;
 
 	/*
@@ -114,19 +114,19 @@ static void on_acted(struct crew_job *crew_job, bool ended)
 	 * depth.
 	 */
 	if (ended && job->action == ACTION_DEPTH)
-		run_action(crew_job);
+		run_action(worker_job);
 	for (size_t i = 0; i < job->count && !ended; i++) {
-		struct unit *unit = disk_table_find(&disks->table, &job->addresses[i]);
+		struct sdev *sdev = disk_table_find(&disks->table, &job->addresses[i]);
 
-		if (!unit || job->action == ACTION_TIMEOUTS || job->action == ACTION_DEPTH)
+		if (!sdev || job->action == ACTION_TIMEOUTS || job->action == ACTION_DEPTH)
 			continue;
 		if (!deletes(job->action))
-			units_look(disks, unit);
-		else if (unit->ending && !sysfs_exists(&job->addresses[i], "type", ""))
-			units_remove(disks, unit);
+			sdev_refresh(disks, sdev);
+		else if (sdev->ending && !sysfs_exists(&job->addresses[i], "type", ""))
+			sdev_remove(disks, sdev);
 		/* the deletion failed, or a new device has this address */
 		else
-			unit->ending = false;
+			sdev->ending = false;
 	}
 	free(job);
 }
@@ -139,7 +139,7 @@ static struct action_job *new_job(struct disks *disks, const struct port *port,
 	if (!job)
 		return NULL;
 	job->job.run = run_action;
-	job->job.done = on_acted;
+	job->job.done = on_action_done;
 	job->disks = disks;
 	job->action = action;
 	job->command_s = port->command_s;
@@ -147,80 +147,80 @@ static struct action_job *new_job(struct disks *disks, const struct port *port,
 	return job;
 }
 
-static void act_on(struct disks *disks, struct unit *unit, enum action action)
+static void act_on(struct disks *disks, struct sdev *sdev, enum action action)
 {
-	struct action_job *job = new_job(disks, unit->port, action, 1);
+	struct action_job *job = new_job(disks, sdev->port, action, 1);
 
 	if (!job)
 		return;
-	job->addresses[job->count++] = unit_address(unit);
-	unit->ending |= deletes(action);
-	crew_submit(disks->crew, &unit->port->work, &job->job);
+	job->addresses[job->count++] = sdev_address(sdev);
+	sdev->ending |= deletes(action);
+	worker_pool_submit(disks->worker_pool, &sdev->port->work, &job->job);
 }
 
-static struct unit *find(struct disks *disks, const struct disk_port *port, uint64_t lun)
+static struct sdev *find(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	return disk_table_find(&disks->table, &(struct disk_address){ .port = *port, .lun = lun });
 }
 
 void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
-	struct unit *unit = find(disks, port, lun);
+	struct sdev *sdev = find(disks, port, lun);
 
-	if (unit && !unit->ending)
-		act_on(disks, unit, ACTION_RESCAN);
+	if (sdev && !sdev->ending)
+		act_on(disks, sdev, ACTION_RESCAN);
 }
 
-void disks_forget(struct disks *disks, const struct disk_port *address, uint64_t lun)
+void disks_delete(struct disks *disks, const struct disk_port *address, uint64_t lun)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
-	struct unit *unit = find(disks, address, lun);
+	struct sdev *sdev = find(disks, address, lun);
 
 	if (port)
-		scan_forget(port, lun);
-	if (unit && !unit->ending)
-		act_on(disks, unit, ACTION_DELETE);
+		scan_cancel(port, lun);
+	if (sdev && !sdev->ending)
+		act_on(disks, sdev, ACTION_DELETE);
 }
 
-void disks_forget_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
+void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
-	struct unit *unit = find(disks, port, lun);
+	struct sdev *sdev = find(disks, port, lun);
 
-	if (unit && !unit->ending)
-		act_on(disks, unit, ACTION_DELETE_UNUSED);
+	if (sdev && !sdev->ending)
+		act_on(disks, sdev, ACTION_DELETE_UNUSED);
 }
 
 static void act_on_all(struct disks *disks, struct port *port, enum action action)
 {
-	struct action_job *job = new_job(disks, port, action, port->unit_count);
-	struct unit *unit;
+	struct action_job *job = new_job(disks, port, action, port->sdev_count);
+	struct sdev *sdev;
 
 	if (!job)
 		return;
-	list_for_each(unit, &port->units, node)
-		if (!unit->ending)
-			job->addresses[job->count++] = unit_address(unit);
-	crew_submit(disks->crew, &port->work, &job->job);
+	list_for_each(sdev, &port->sdevs, node)
+		if (!sdev->ending)
+			job->addresses[job->count++] = sdev_address(sdev);
+	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 }
 
-void disks_revive(struct disks *disks, const struct disk_port *address)
+void disks_set_online(struct disks *disks, const struct disk_port *address)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
 
-	if (port && port->unit_count > 0)
-		act_on_all(disks, port, ACTION_REVIVE);
+	if (port && port->sdev_count > 0)
+		act_on_all(disks, port, ACTION_SET_RUNNING);
 }
 
 void disks_timeouts(struct disks *disks, const struct disk_port *address, uint32_t command_s,
 		    uint32_t recover_s)
 {
-	struct port *port = units_port(disks, address);
+	struct port *port = disks_ensure_port(disks, address);
 
 	if (!port || (port->command_s == command_s && port->recover_s == recover_s))
 		return;
 	port->command_s = command_s;
 	port->recover_s = recover_s;
-	if (port->unit_count > 0)
+	if (port->sdev_count > 0)
 		act_on_all(disks, port, ACTION_TIMEOUTS);
 }
 
@@ -228,20 +228,20 @@ void disks_depth(struct disks *disks, const struct disk_port *address, const uin
 		 uint32_t depth)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
-	struct action_job *job = port ? new_job(disks, port, ACTION_DEPTH, port->unit_count) : NULL;
-	struct unit *unit;
+	struct action_job *job = port ? new_job(disks, port, ACTION_DEPTH, port->sdev_count) : NULL;
+	struct sdev *sdev;
 
 	if (!job)
 		return;
 	job->depth = depth;
-	list_for_each(unit, &port->units, node)
-		if (!unit->ending && (!lun || unit->disk.lun == *lun))
-			job->addresses[job->count++] = unit_address(unit);
-	crew_submit(disks->crew, &port->work, &job->job);
+	list_for_each(sdev, &port->sdevs, node)
+		if (!sdev->ending && (!lun || sdev->disk.lun == *lun))
+			job->addresses[job->count++] = sdev_address(sdev);
+	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 }
 
-void actions_on_new(struct disks *disks, struct unit *unit)
+void actions_on_new(struct disks *disks, struct sdev *sdev)
 {
-	if (unit->port->command_s > 0)
-		act_on(disks, unit, ACTION_TIMEOUTS);
+	if (sdev->port->command_s > 0)
+		act_on(disks, sdev, ACTION_TIMEOUTS);
 }

@@ -162,12 +162,12 @@ bool disk_wwid_is_worldwide(const char *wwid)
 {
 	static const struct {
 		const char *prefix;
-		size_t company; /* offset of the six hex digits of the IEEE OUI */
+		size_t oui_offset; /* offset of the six hex digits of the IEEE OUI */
 	} forms[] = { { "naa.2", 8 }, { "naa.5", 5 }, { "naa.6", 5 }, { "eui.", 4 } };
 
 	for (size_t i = 0; i < ARRAY_SIZE(forms); i++)
 		if (strncmp(wwid, forms[i].prefix, strlen(forms[i].prefix)) == 0)
-			return strlen(wwid) > forms[i].company + 6 &&
-			       strncmp(wwid + forms[i].company, "000000", 6) != 0;
+			return strlen(wwid) > forms[i].oui_offset + 6 &&
+			       strncmp(wwid + forms[i].oui_offset, "000000", 6) != 0;
 	return false;
 }

@@ -28,11 +28,11 @@ void disk_call_free(struct disk_call *call)
  * rejects I/O based on the last state that it read. The initiator that switches a port group gets
  * no unit attention, so nothing else would make the handler read the state again.
  */
-static void tell_handler(const struct disk_call *call, const struct plane_result *result)
+static void refresh_alua_handler(const struct disk_call *call, const struct plane_result *result)
 {
 	if (call->copy.cdb[0] == SCSI_MAINTENANCE_OUT &&
 	    (result->outcome == PLANE_OUTCOME_TIMEOUT ||
-	     (result->outcome == PLANE_OUTCOME_ANSWERED && result->status == SCSI_GOOD)))
+	     (result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD)))
 		disks_rescan(call->disks, &call->port, call->copy.lun);
 }
 
@@ -41,11 +41,11 @@ void disk_call_finish(struct disk_call *call, const struct plane_result *result)
 	struct plane_command *command = take(call->command);
 	const struct plane_result copy = *result;
 
-	if (command && !command->data_out && copy.outcome == PLANE_OUTCOME_ANSWERED &&
+	if (command && !command->data_out && copy.outcome == PLANE_OUTCOME_RESPONSE &&
 	    copy.transferred > 0)
 		memcpy(command->data, call->copy.data,
 		       MIN_OF(copy.transferred, command->data_length));
-	tell_handler(call, &copy);
+	refresh_alua_handler(call, &copy);
 	disk_call_free(call);
 	if (command)
 		command->done(command, &copy);
@@ -62,10 +62,10 @@ void disk_call_refuse(struct disk_call *call)
 
 	list_remove(&call->node);
 	list_append(&disks->refused, &call->node);
-	disks_later(disks);
+	disks_schedule_deferred(disks);
 }
 
-void disk_calls_answer_refused(struct disks *disks)
+void disk_calls_complete_refused(struct disks *disks)
 {
 	struct list refused;
 
@@ -79,9 +79,9 @@ void disk_calls_answer_refused(struct disks *disks)
 		disk_call_end(list_first(&refused, struct disk_call, node), PLANE_OUTCOME_NOT_SENT);
 }
 
-void disk_calls_answer_starved(struct disks *disks)
+void disk_calls_complete_nomem(struct disks *disks)
 {
-	struct plane_command *command = take(disks->starved), *next;
+	struct plane_command *command = take(disks->nomem_commands), *next;
 
 	for (; command; command = next) {
 		next = command->next;
@@ -106,15 +106,15 @@ static uint64_t now_us(const struct disks *disks)
  * Rearm the timer to report the command as overdue. The kernel times out only commands that it has
  * sent. A command that it cannot send waits indefinitely, and so does all other I/O.
  */
-static void await_longer(struct disk_call *call)
+static void arm_overdue_timer(struct disk_call *call)
 {
 	const struct disk_address address = { .port = call->port, .lun = call->copy.lun };
-	const struct unit *unit = disk_table_find(&call->disks->table, &address);
+	const struct sdev *sdev = disk_table_find(&call->disks->table, &address);
 	uint64_t limit_us;
 
-	if (!unit || unit->port->command_s == 0 || call->copy.reset)
+	if (!sdev || sdev->port->command_s == 0 || call->copy.reset)
 		return;
-	limit_us = call->begun_us + unit->port->command_s * 1000000ULL;
+	limit_us = call->begun_us + sdev->port->command_s * 1000000ULL;
 	sd_event_source_set_time(call->deadline,
 				 MAX_OF(limit_us, now_us(call->disks) + OVERDUE_US));
 	sd_event_source_set_enabled(call->deadline, SD_EVENT_ONESHOT);
@@ -131,7 +131,7 @@ static int on_deadline(sd_event_source *source, uint64_t usec, void *userdata)
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
 		return 0;
 	}
-	await_longer(call);
+	arm_overdue_timer(call);
 	/*
 	 * This may free the call. A command that a worker still holds has not reached the kernel
 	 * yet.
@@ -148,7 +148,7 @@ static uint64_t wait_us(const struct plane_command *command)
 	return (command->timeout_ms + GRACE_MS) * 1000ULL;
 }
 
-void disk_call_begin_anew(struct disk_call *call)
+void disk_call_restart_timeout(struct disk_call *call)
 {
 	call->begun_us = now_us(call->disks);
 	sd_event_source_set_time(call->deadline, call->begun_us + wait_us(&call->copy));
@@ -193,28 +193,28 @@ void disks_execute(struct disks *disks, const struct disk_port *port_address,
 {
 	const struct disk_address address = { .port = *port_address, .lun = command->lun };
 	struct disk_call *call = new_call(disks, port_address, command);
-	struct unit *unit;
+	struct sdev *sdev;
 	struct port *port;
 
 	if (!call) {
-		command->next = disks->starved;
-		disks->starved = command;
-		disks_later(disks);
+		command->next = disks->nomem_commands;
+		disks->nomem_commands = command;
+		disks_schedule_deferred(disks);
 		return;
 	}
 	if (disk_call_is_report_luns(call))
 		call->list = ++disks->lists;
-	unit = disk_table_find(&disks->table, &address);
-	if (unit && !unit->ending && unit->has_sg) {
+	sdev = disk_table_find(&disks->table, &address);
+	if (sdev && !sdev->ending && sdev->has_sg) {
 		if (command->reset)
-			reset_send(disks, unit, call);
-		else if (trial_wanted(unit, call))
-			trial_send(disks, unit, call);
+			reset_send(disks, sdev, call);
+		else if (test_read_applies(sdev, call))
+			test_read_send(disks, sdev, call);
 		else
-			channel_send(disks, unit, call);
+			channel_send(disks, sdev, call);
 		return;
 	}
-	port = unit ? unit->port : units_port(disks, port_address);
+	port = sdev ? sdev->port : disks_ensure_port(disks, port_address);
 	if (port && !port->gone && !command->reset)
 		scan_for(disks, port, call);
 	else

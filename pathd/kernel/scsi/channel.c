@@ -22,7 +22,7 @@
 
 struct sg_channel {
 	struct disks *disks;
-	struct unit *unit; /* NULL if the device is gone; the channel is freed after its job */
+	struct sdev *sdev; /* NULL if the device is gone; the channel is freed after its job */
 	struct list node;  /* in disks->channels or ->parked */
 	int fd;            /* -1 if not open */
 	sd_event_source *source;
@@ -37,7 +37,7 @@ struct sg_channel {
 	bool broken;       /* the descriptor is unusable */
 };
 
-static void pump(struct sg_channel *channel);
+static void send_waiting(struct sg_channel *channel);
 
 static uint64_t now_us(struct disks *disks)
 {
@@ -65,7 +65,7 @@ static void free_channel(struct sg_channel *channel)
 }
 
 /* Complete all sent commands as LOST, because their responses can no longer arrive. */
-static void lose_sent(struct sg_channel *channel)
+static void fail_sent_calls(struct sg_channel *channel)
 {
 	struct list sent;
 
@@ -85,40 +85,40 @@ static void break_channel(struct sg_channel *channel)
 		close_descriptor(channel);
 		channel->broken = false;
 	}
-	lose_sent(channel);
+	fail_sent_calls(channel);
 }
 
 /* A command got no response from the target. Reread the device state, which may show why. */
-static void look_again(struct sg_channel *channel)
+static void refresh_state(struct sg_channel *channel)
 {
 	channel->running_us = 0;
-	units_look(channel->disks, channel->unit);
+	sdev_refresh(channel->disks, channel->sdev);
 }
 
 /*
  * Return true if a REPORT LUNS was sent to this device instead of LUN 0, and the target rejected it
  * because this LUN no longer exists either (ASC 25h).
  */
-static bool declines_list(const struct unit *unit, const struct disk_call *call,
+static bool rejects_report_luns(const struct sdev *sdev, const struct disk_call *call,
 			  const struct plane_result *result)
 {
 	struct scsi_sense sense;
 
-	return unit && call->command && call->list != 0 && unit->disk.lun != call->copy.lun &&
-	       result->outcome == PLANE_OUTCOME_ANSWERED &&
+	return sdev && call->command && call->list != 0 && sdev->disk.lun != call->copy.lun &&
+	       result->outcome == PLANE_OUTCOME_RESPONSE &&
 	       result->status == SCSI_CHECK_CONDITION &&
 	       scsi_sense_decode(result->sense, result->sense_length, &sense) && sense.asc == 0x25;
 }
 
-static void ask_another(struct unit *unit, struct disk_call *call)
+static void retry_on_other_lun(struct sdev *sdev, struct disk_call *call)
 {
-	unit->declined = call->list;
+	sdev->declined_report = call->list;
 	list_remove(&call->node);
 	call->stage = CALL_WAITING;
-	scan_for(call->disks, unit->port, call);
+	scan_for(call->disks, sdev->port, call);
 }
 
-static void on_answer(struct sg_channel *channel, struct disk_call *call)
+static void on_response(struct sg_channel *channel, struct disk_call *call)
 {
 	struct plane_result result;
 
@@ -126,20 +126,20 @@ static void on_answer(struct sg_channel *channel, struct disk_call *call)
 	if (!call->command)
 		channel->abandoned--;
 	channel->sent_count--;
-	if (call->unproven && result.outcome == PLANE_OUTCOME_ANSWERED && result.status == 0)
+	if (call->unproven && result.outcome == PLANE_OUTCOME_RESPONSE && result.status == 0)
 		result = (struct plane_result){ .outcome = PLANE_OUTCOME_LOST };
-	if (channel->unit && result.outcome != PLANE_OUTCOME_ANSWERED)
-		look_again(channel);
-	else if (result.outcome == PLANE_OUTCOME_ANSWERED)
+	if (channel->sdev && result.outcome != PLANE_OUTCOME_RESPONSE)
+		refresh_state(channel);
+	else if (result.outcome == PLANE_OUTCOME_RESPONSE)
 		channel->running_us = now_us(channel->disks);
-	if (declines_list(channel->unit, call, &result))
-		ask_another(channel->unit, call);
+	if (rejects_report_luns(channel->sdev, call, &result))
+		retry_on_other_lun(channel->sdev, call);
 	else
 		disk_call_finish(call, &result);
 }
 
 /* Read one response. Returns false if no further response is expected. */
-static bool read_answer(struct sg_channel *channel)
+static bool read_response(struct sg_channel *channel)
 {
 	struct sg_io_hdr header = { .interface_id = 'S' };
 	struct disk_call *call;
@@ -152,7 +152,7 @@ static bool read_answer(struct sg_channel *channel)
 	call = header.usr_ptr;
 	call->header = header;
 	if (call->stage == CALL_SENT)
-		on_answer(channel, call);
+		on_response(channel, call);
 	else
 		call->answered = true;
 	/*
@@ -167,11 +167,11 @@ static int on_readable(sd_event_source *source, int fd, uint32_t events, void *u
 
 	channel->used_us = now_us(channel->disks);
 	/* The completion callbacks may do anything except free the channel. */
-	for (unsigned int i = 0; i < SG_SENT_MAX && read_answer(channel); i++)
+	for (unsigned int i = 0; i < SG_SENT_MAX && read_response(channel); i++)
 		;
 	if (channel->source && (events & (EPOLLHUP | EPOLLERR)))
 		break_channel(channel);
-	pump(channel);
+	send_waiting(channel);
 	return 0;
 }
 
@@ -192,7 +192,7 @@ static void adopt_descriptor(struct sg_channel *channel, const struct sg_send_jo
 }
 
 /* Take over a command from the job that has finished sending it. */
-static void take_back(struct sg_channel *channel, struct disk_call *call)
+static void collect_sent_call(struct sg_channel *channel, struct disk_call *call)
 {
 	call->stage = CALL_SENT;
 	if (call->error != 0) {
@@ -203,12 +203,12 @@ static void take_back(struct sg_channel *channel, struct disk_call *call)
 	channel->sent_count++;
 	channel->abandoned += !call->command;
 	if (call->answered)
-		on_answer(channel, call);
+		on_response(channel, call);
 }
 
-static void on_sent(struct crew_job *crew_job, bool ended)
+static void on_sent(struct worker_job *worker_job, bool ended)
 {
-	cleanup(freep) struct sg_send_job *job = container_of(crew_job, struct sg_send_job, job);
+	cleanup(freep) struct sg_send_job *job = container_of(worker_job, struct sg_send_job, job);
 	struct sg_channel *channel = job->channel;
 
 	channel->job = NULL;
@@ -220,18 +220,18 @@ static void on_sent(struct crew_job *crew_job, bool ended)
 	}
 	if (!job->fresh && job->state == DISK_RUNNING)
 		channel->running_us = now_us(channel->disks);
-	if (channel->unit && !job->fresh)
-		units_set_state(channel->disks, channel->unit, job->state);
+	if (channel->sdev && !job->fresh)
+		sdev_set_state(channel->disks, channel->sdev, job->state);
 	for (size_t i = 0; i < job->count; i++)
-		take_back(channel, job->calls[i]);
-	if (!channel->unit) {
-		lose_sent(channel);
+		collect_sent_call(channel, job->calls[i]);
+	if (!channel->sdev) {
+		fail_sent_calls(channel);
 		free_channel(channel);
 		return;
 	}
 	if (channel->broken)
 		break_channel(channel);
-	pump(channel);
+	send_waiting(channel);
 }
 
 /*
@@ -262,13 +262,13 @@ static struct sg_send_job *new_job(struct sg_channel *channel)
 	job->job.run = sg_send_run;
 	job->job.done = on_sent;
 	job->channel = channel;
-	job->address = unit_address(channel->unit);
-	job->sg_minor = channel->unit->sg_minor;
-	job->iscsi = channel->unit->port->iscsi;
+	job->address = sdev_address(channel->sdev);
+	job->sg_minor = channel->sdev->sg_minor;
+	job->iscsi = channel->sdev->port->iscsi;
 	job->fd = channel->fd;
 	job->opens = channel->fd < 0;
 	channel->disks->open_channels += job->opens;
-	job->state = channel->unit->disk.state;
+	job->state = channel->sdev->disk.state;
 	job->fresh = job->state == DISK_RUNNING &&
 		     now_us(channel->disks) < channel->running_us + STATE_FRESH_US;
 	memcpy(job->run_dir, channel->disks->run_dir, sizeof(job->run_dir));
@@ -292,18 +292,18 @@ static void unpark(struct disks *disks)
 
 		park(channel, false);
 		if (!list_empty(&channel->waiting)) {
-			pump(channel);
+			send_waiting(channel);
 			break;
 		}
 	}
 }
 
-static void pump(struct sg_channel *channel)
+static void send_waiting(struct sg_channel *channel)
 {
 	struct disks *disks = channel->disks;
 	struct sg_send_job *job;
 
-	if (channel->job || !channel->unit)
+	if (channel->job || !channel->sdev)
 		return;
 	if (list_empty(&channel->waiting)) {
 		if (channel->sent_count == 0)
@@ -340,10 +340,10 @@ static void pump(struct sg_channel *channel)
 	job->fresh |= job->check && job->state == DISK_RUNNING;
 	channel->job = job;
 	channel->used_us = now_us(disks);
-	crew_submit(disks->crew, &channel->unit->port->send, &job->job);
+	worker_pool_submit(disks->worker_pool, &channel->sdev->port->send, &job->job);
 }
 
-static int on_tidy(sd_event_source *source, uint64_t now, void *userdata)
+static int on_idle_timer(sd_event_source *source, uint64_t now, void *userdata)
 {
 	struct disks *disks = userdata;
 	struct sg_channel *channel, *after;
@@ -357,7 +357,7 @@ static int on_tidy(sd_event_source *source, uint64_t now, void *userdata)
 		else if (channel->fd >= 0)
 			next = MIN_OF(next, channel->used_us + IDLE_US);
 		if (channel->fd < 0 && list_empty(&channel->waiting)) {
-			channel->unit->channel = NULL;
+			channel->sdev->channel = NULL;
 			free_channel(channel);
 		}
 	}
@@ -371,22 +371,22 @@ static int on_tidy(sd_event_source *source, uint64_t now, void *userdata)
 	return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
-static void start_tidying(struct disks *disks)
+static void start_idle_timer(struct disks *disks)
 {
 	int enabled = SD_EVENT_OFF;
 
-	if (!disks->tidy)
-		sd_event_add_time_relative(disks->event, &disks->tidy, CLOCK_MONOTONIC, IDLE_US,
-					   1000000, on_tidy, disks);
-	else if (sd_event_source_get_enabled(disks->tidy, &enabled) == 0 && enabled == SD_EVENT_OFF) {
-		sd_event_source_set_time_relative(disks->tidy, IDLE_US);
-		sd_event_source_set_enabled(disks->tidy, SD_EVENT_ONESHOT);
+	if (!disks->idle_timer)
+		sd_event_add_time_relative(disks->event, &disks->idle_timer, CLOCK_MONOTONIC, IDLE_US,
+					   1000000, on_idle_timer, disks);
+	else if (sd_event_source_get_enabled(disks->idle_timer, &enabled) == 0 && enabled == SD_EVENT_OFF) {
+		sd_event_source_set_time_relative(disks->idle_timer, IDLE_US);
+		sd_event_source_set_enabled(disks->idle_timer, SD_EVENT_ONESHOT);
 	}
 }
 
-static struct sg_channel *channel_of(struct disks *disks, struct unit *unit)
+static struct sg_channel *channel_of(struct disks *disks, struct sdev *sdev)
 {
-	struct sg_channel *channel = unit->channel;
+	struct sg_channel *channel = sdev->channel;
 
 	if (channel)
 		return channel;
@@ -394,18 +394,18 @@ static struct sg_channel *channel_of(struct disks *disks, struct unit *unit)
 	if (!channel)
 		return NULL;
 	channel->disks = disks;
-	channel->unit = unit;
+	channel->sdev = sdev;
 	channel->fd = -1;
 	list_init(&channel->waiting);
 	list_init(&channel->sent);
 	list_append(&disks->channels, &channel->node);
-	unit->channel = channel;
+	sdev->channel = channel;
 	return channel;
 }
 
-void channel_send(struct disks *disks, struct unit *unit, struct disk_call *call)
+void channel_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 {
-	struct sg_channel *channel = channel_of(disks, unit);
+	struct sg_channel *channel = channel_of(disks, sdev);
 
 	/*
 	 * Refuse new commands while the device holds one that timed out, so that they do not
@@ -416,9 +416,9 @@ void channel_send(struct disks *disks, struct unit *unit, struct disk_call *call
 		return;
 	}
 	list_append(&channel->waiting, &call->node);
-	start_tidying(disks);
+	start_idle_timer(disks);
 	if (!call->copy.more)
-		pump(channel);
+		send_waiting(channel);
 }
 
 void channel_abandon(struct disk_call *call)
@@ -435,14 +435,14 @@ void channel_detach(struct sg_channel *channel)
 {
 	struct list waiting;
 
-	channel->unit = NULL;
+	channel->sdev = NULL;
 	list_init(&waiting);
 	list_splice(&waiting, &channel->waiting);
 	while (!list_empty(&waiting))
 		disk_call_refuse(list_first(&waiting, struct disk_call, node));
 	if (channel->job)
 		return;
-	lose_sent(channel);
+	fail_sent_calls(channel);
 	free_channel(channel);
 }
 
@@ -456,7 +456,7 @@ static void drop_calls(struct list *calls)
  * A worker is stuck in the channel's job. Leak the channel and the commands that the job is
  * sending.
  */
-static void leave_behind(struct sg_channel *channel)
+static void leak_channel(struct sg_channel *channel)
 {
 	channel->source = sd_event_source_disable_unref(channel->source);
 	for (size_t i = 0; i < channel->job->count; i++)
@@ -470,11 +470,11 @@ static void close_list(struct list *channels)
 	while (!list_empty(channels)) {
 		struct sg_channel *channel = list_first(channels, struct sg_channel, node);
 
-		if (channel->unit)
-			channel->unit->channel = NULL;
+		if (channel->sdev)
+			channel->sdev->channel = NULL;
 		drop_calls(&channel->waiting);
 		if (channel->job) {
-			leave_behind(channel);
+			leak_channel(channel);
 			continue;
 		}
 		close_descriptor(channel);
@@ -487,5 +487,5 @@ void channels_close(struct disks *disks)
 {
 	close_list(&disks->channels);
 	close_list(&disks->parked);
-	disks->tidy = sd_event_source_disable_unref(disks->tidy);
+	disks->idle_timer = sd_event_source_disable_unref(disks->idle_timer);
 }

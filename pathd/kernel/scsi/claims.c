@@ -36,7 +36,7 @@
 #define CLAIM_QUIET_MS 1000
 #define CLAIM_MAX_MS 10000 /* maximum delay after the first claim */
 
-static void mark_path(const struct disks *disks, const struct port *port, char out[MARK_SIZE])
+static void port_marker_path(const struct disks *disks, const struct port *port, char out[MARK_SIZE])
 {
 	const struct disk_port *address = &port->address;
 	char session[32];
@@ -48,9 +48,9 @@ static void mark_path(const struct disks *disks, const struct port *port, char o
 			 disks->run_dir, address->host, address->channel, address->target);
 }
 
-static void unit_mark_path(const struct disks *disks, const struct unit *unit, const char *prefix, char out[MARK_SIZE])
+static void sdev_marker_path(const struct disks *disks, const struct sdev *sdev, const char *prefix, char out[MARK_SIZE])
 {
-	const struct disk_address address = unit_address(unit);
+	const struct disk_address address = sdev_address(sdev);
 	char text[DISK_ADDRESS_SIZE];
 
 	disk_address_format(&address, text);
@@ -61,7 +61,7 @@ static void unit_mark_path(const struct disks *disks, const struct unit *unit, c
  * Return true for the WWID marker of a LUN that has no map. udev creates the link that is tested,
  * possibly late, so this is reliable only for maps that existed before startup.
  */
-static bool is_unused_identity(const char *mark)
+static bool is_unused_wwid(const char *mark)
 {
 	static const char *const prefixes[] = { "mpath-", "pathd-" };
 	char identity[DISK_IDENTITY_SIZE], path[DISK_IDENTITY_SIZE + 64];
@@ -103,7 +103,7 @@ static void closedirp(DIR **directory)
 		closedir(*directory);
 }
 
-static void end_marks(const char *run_dir, bool (*ends)(const char *mark))
+static void remove_markers(const char *run_dir, bool (*should_remove)(const char *mark))
 {
 	char path[192];
 	cleanup(closedirp) DIR *directory = NULL;
@@ -112,13 +112,13 @@ static void end_marks(const char *run_dir, bool (*ends)(const char *mark))
 	snprintf(path, sizeof(path), "%s/claimed", run_dir);
 	directory = opendir(path);
 	while (directory && (entry = readdir(directory)))
-		if (entry->d_name[0] != '.' && ends(entry->d_name))
+		if (entry->d_name[0] != '.' && should_remove(entry->d_name))
 			unlinkat(dirfd(directory), entry->d_name, 0);
 }
 
-void claims_end_stale(const char *run_dir)
+void claims_remove_stale(const char *run_dir)
 {
-	end_marks(run_dir, is_stale);
+	remove_markers(run_dir, is_stale);
 }
 
 void claims_open(const char *run_dir)
@@ -128,52 +128,52 @@ void claims_open(const char *run_dir)
 	snprintf(path, sizeof(path), "%s/claimed", run_dir);
 	mkdir(run_dir, 0755);
 	mkdir(path, 0755);
-	claims_end_stale(run_dir);
-	end_marks(run_dir, is_unused_identity);
+	claims_remove_stale(run_dir);
+	remove_markers(run_dir, is_unused_wwid);
 }
 
 /* ---- triggering udev for disks that existed before their marker ---- */
 
 struct trigger_job {
-	struct crew_job job;
+	struct worker_job job;
 	const char *action; /* a static string */
 	size_t count;
 	char names[][32];
 };
 
-static void run_trigger(struct crew_job *crew_job)
+static void run_trigger(struct worker_job *worker_job)
 {
-	struct trigger_job *job = container_of(crew_job, struct trigger_job, job);
+	struct trigger_job *job = container_of(worker_job, struct trigger_job, job);
 
 	for (size_t i = 0; i < job->count; i++)
 		sysfs_trigger(job->names[i], job->action);
 }
 
-static void on_triggered(struct crew_job *crew_job, bool ended)
+static void on_triggered(struct worker_job *worker_job, bool ended)
 {
-	free(container_of(crew_job, struct trigger_job, job));
+	free(container_of(worker_job, struct trigger_job, job));
 }
 
 /* Trigger a uevent for the device @only or, if it is NULL, for all disks of the port. */
-static void trigger(struct disks *disks, struct port *port, const struct unit *only, const char *action)
+static void trigger(struct disks *disks, struct port *port, const struct sdev *only, const char *action)
 {
 	struct trigger_job *job =
-		calloc(1, sizeof(*job) + port->unit_count * sizeof(job->names[0]));
-	const struct unit *unit;
+		calloc(1, sizeof(*job) + port->sdev_count * sizeof(job->names[0]));
+	const struct sdev *sdev;
 
 	if (!job)
 		return;
 	job->job.run = run_trigger;
 	job->job.done = on_triggered;
 	job->action = action;
-	list_for_each(unit, &port->units, node)
-		if (unit->block != 0 && (!only || unit == only))
-			memcpy(job->names[job->count++], unit->block_name, sizeof(job->names[0]));
-	crew_submit(disks->crew, &port->work, &job->job);
+	list_for_each(sdev, &port->sdevs, node)
+		if (sdev->block != 0 && (!only || sdev == only))
+			memcpy(job->names[job->count++], sdev->block_name, sizeof(job->names[0]));
+	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 }
 
 /* Create or remove a marker file. Returns true if that changed anything. */
-static bool set_mark(const char *path, bool present)
+static bool set_marker(const char *path, bool present)
 {
 	int fd;
 
@@ -188,46 +188,46 @@ static bool set_mark(const char *path, bool present)
 
 void disks_claim(struct disks *disks, const struct disk_port *address, bool claimed)
 {
-	struct port *port = units_port(disks, address);
+	struct port *port = disks_ensure_port(disks, address);
 	char path[MARK_SIZE];
 
 	if (!port)
 		return;
-	mark_path(disks, port, path);
-	if (set_mark(path, claimed))
+	port_marker_path(disks, port, path);
+	if (set_marker(path, claimed))
 		trigger(disks, port, NULL, "change");
 }
 
-static void mark_unit(struct disks *disks, struct unit *unit, bool claimed)
+static void mark_sdev(struct disks *disks, struct sdev *sdev, bool claimed)
 {
 	char path[MARK_SIZE];
 
-	unit->claiming = false;
-	unit_mark_path(disks, unit, "", path);
-	if (set_mark(path, claimed))
-		trigger(disks, unit->port, unit, "change");
+	sdev->claim_pending = false;
+	sdev_marker_path(disks, sdev, "", path);
+	if (set_marker(path, claimed))
+		trigger(disks, sdev->port, sdev, "change");
 }
 
-static void mark_units(struct disks *disks)
+static void mark_pending_sdevs(struct disks *disks)
 {
 	struct port *port;
-	struct unit *unit;
+	struct sdev *sdev;
 
 	list_for_each(port, &disks->table.ports, node)
-		list_for_each(unit, &port->units, node)
-			if (unit->claiming)
-				mark_unit(disks, unit, true);
+		list_for_each(sdev, &port->sdevs, node)
+			if (sdev->claim_pending)
+				mark_sdev(disks, sdev, true);
 }
 
 static int on_quiet(sd_event_source *source, uint64_t usec, void *owner)
 {
-	mark_units(owner);
+	mark_pending_sdevs(owner);
 	return 0;
 }
 
 void claims_close(struct disks *disks)
 {
-	mark_units(disks);
+	mark_pending_sdevs(disks);
 	disks->claim = sd_event_source_disable_unref(disks->claim);
 }
 
@@ -237,45 +237,45 @@ static bool wait_for_quiet(struct disks *disks)
 	if (!disks->claim &&
 	    timer_new(disks->event, on_quiet, disks, &disks->claim, NULL) < 0)
 		return false;
-	timer_put_off(disks->claim, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_by_ms);
+	timer_debounce(disks->claim, CLAIM_QUIET_MS, CLAIM_MAX_MS, &disks->claim_deadline_ms);
 	return true;
 }
 
-void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_t lun,
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
 		      bool claimed)
 {
-	struct unit *unit = disk_table_find(&disks->table,
+	struct sdev *sdev = disk_table_find(&disks->table,
 					    &(struct disk_address){ .port = *port, .lun = lun });
 
-	if (!unit)
+	if (!sdev)
 		return;
-	unit->claiming = claimed;
+	sdev->claim_pending = claimed;
 	if (!claimed || !wait_for_quiet(disks))
-		mark_unit(disks, unit, claimed);
+		mark_sdev(disks, sdev, claimed);
 }
 
 /* An exempted disk gets an "add" uevent, because LVM scans only new disks. */
-void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
 {
-	struct unit *unit = disk_table_find(&disks->table,
+	struct sdev *sdev = disk_table_find(&disks->table,
 					    &(struct disk_address){ .port = *port, .lun = lun });
 	char path[MARK_SIZE];
 
-	if (!unit)
+	if (!sdev)
 		return;
 	if (excepted)
-		mark_unit(disks, unit, false);
-	unit_mark_path(disks, unit, EXCEPT, path);
-	if (set_mark(path, excepted))
-		trigger(disks, unit->port, unit, excepted ? "add" : "change");
+		mark_sdev(disks, sdev, false);
+	sdev_marker_path(disks, sdev, EXCEPT, path);
+	if (set_marker(path, excepted))
+		trigger(disks, sdev->port, sdev, excepted ? "add" : "change");
 }
 
-void claims_unit_gone(const struct disks *disks, const struct unit *unit)
+void claims_sdev_removed(const struct disks *disks, const struct sdev *sdev)
 {
 	char path[MARK_SIZE];
 
-	unit_mark_path(disks, unit, "", path);
-	set_mark(path, false);
-	unit_mark_path(disks, unit, EXCEPT, path);
-	set_mark(path, false);
+	sdev_marker_path(disks, sdev, "", path);
+	set_marker(path, false);
+	sdev_marker_path(disks, sdev, EXCEPT, path);
+	set_marker(path, false);
 }

@@ -11,7 +11,7 @@
 
 #include "base/list.h"
 
-struct crew;
+struct worker_pool;
 struct fault;
 struct sd_event;
 
@@ -19,7 +19,7 @@ struct sd_event;
  * A serial queue of jobs. Embed it in the object that the jobs concern and call
  * worker_queue_init().
  */
-struct crew_lane {
+struct worker_queue {
 	struct list jobs;  /* jobs that have not started */
 	struct list ready; /* in the pool's list of queues with a job to start */
 	bool running;
@@ -29,15 +29,15 @@ struct crew_lane {
  * A job. It must be heap-allocated, and done() frees it. run() may access only the job and the
  * memory that the job points to.
  */
-struct crew_job {
-	void (*run)(struct crew_job *job);  /* runs in a worker thread */
+struct worker_job {
+	void (*run)(struct worker_job *job);  /* runs in a worker thread */
 	/**
 	 * Runs once, in the loop thread. @ended is true if the pool is being freed. It is never
 	 * called for a job that is still running at that point, or that is queued behind such a
 	 * job.
 	 */
-	void (*done)(struct crew_job *job, bool ended);
-	struct crew_lane *lane;
+	void (*done)(struct worker_job *job, bool ended);
+	struct worker_queue *lane;
 	struct list node;
 };
 
@@ -46,16 +46,16 @@ struct crew_job {
  *
  * Returns 0 and the pool in *out, or the negative errno recorded in @fault.
  */
-int crew_new(struct sd_event *event, unsigned int threads_max, struct crew **out,
+int worker_pool_new(struct sd_event *event, unsigned int threads_max, struct worker_pool **out,
 	     struct fault *fault);
 
-void crew_lane_init(struct crew_lane *lane);
+void worker_queue_init(struct worker_queue *lane);
 
 /** Return true if the queue has no running or pending job, so it may be freed. Loop thread only. */
-bool crew_lane_idle(struct crew *crew, struct crew_lane *lane);
+bool worker_queue_is_idle(struct worker_pool *worker_pool, struct worker_queue *lane);
 
 /** worker_pool_submit - append a job to a queue. Never blocks. Loop thread only. */
-void crew_submit(struct crew *crew, struct crew_lane *lane, struct crew_job *job);
+void worker_pool_submit(struct worker_pool *worker_pool, struct worker_queue *lane, struct worker_job *job);
 
 /**
  * worker_pool_free - stop the pool. Accepts NULL.
@@ -63,4 +63,4 @@ void crew_submit(struct crew *crew, struct crew_lane *lane, struct crew_job *job
  * Calls done() with @ended set for the jobs that have not started. Waits at most @wait_ms for the
  * running jobs and then abandons them: the pool no longer accesses those jobs or their queues.
  */
-void crew_free(struct crew *crew, unsigned int wait_ms);
+void worker_pool_free(struct worker_pool *worker_pool, unsigned int wait_ms);

@@ -29,7 +29,7 @@
 #include "table.h"
 
 struct listen;
-struct trials;
+struct test_reads;
 struct uevent;
 
 #define DISKS_CHANNELS_MAX 256 /* open sg descriptors; each has a 32 KiB kernel buffer */
@@ -43,17 +43,17 @@ struct disks {
 	char run_dir[128];
 
 	struct disk_table table;
-	struct crew *crew;
+	struct worker_pool *worker_pool;
 	struct listen *listen;
-	struct trials *trials;
+	struct test_reads *test_reads;
 
-	struct crew *renewers;
-	struct list renewals;     /* request reallocations that wait for their session's turn */
+	struct worker_pool *realloc_pool;
+	struct list reallocs;     /* request reallocations that wait for their session's turn */
 	struct disk_port renewed; /* the port whose requests are being reallocated */
 	unsigned int renewing;    /* number of its disks in progress */
 
 	struct list refused;  /* struct disk_call; to be completed as NOT_SENT */
-	struct plane_command *starved; /* commands whose disk_call could not be allocated */
+	struct plane_command *nomem_commands; /* commands whose disk_call could not be allocated */
 	struct list channels; /* struct sg_channel, least recently used first */
 	struct list parked;   /* struct sg_channel; waiting for a descriptor */
 	struct list resets;   /* struct disk_call; resets submitted to a worker */
@@ -61,34 +61,34 @@ struct disks {
 	uint32_t lists; /* REPORT LUNS commands so far; used as their ID */
 
 	sd_event_source *later; /* runs deferred completions and callbacks */
-	sd_event_source *tidy;  /* closes idle channels */
-	sd_event_source *look;  /* polls device states */
+	sd_event_source *idle_timer;  /* closes idle channels */
+	sd_event_source *poll_timer;  /* polls device states */
 	sd_event_source *claim; /* writes the pending claim markers */
-	uint64_t claim_by_ms;   /* deadline for ->claim */
-	struct hash shown;           /* all disks by WWID; see same-unit.c */
-	struct hash shown_by_device; /* the same entries by device number */
-	unsigned int looks;
+	uint64_t claim_deadline_ms;   /* deadline for ->claim */
+	struct hash wwid_index;           /* all disks by WWID; see same-unit.c */
+	struct hash wwids_by_device; /* the same entries by device number */
+	unsigned int poll_count;
 	bool host_gone; /* stale ports and claim markers must be removed */
 };
 
 /* ---- units.c ---- */
 
 /** Update the table from the sysfs state of one device. With @udev_done, do not wait for udev. */
-void units_apply(struct disks *disks, const struct sysfs_device *found, bool udev_done);
-void units_on_uevent(struct disks *disks, const struct uevent *uevent);
+void sdev_apply(struct disks *disks, const struct sysfs_device *found, bool udev_done);
+void sdev_on_uevent(struct disks *disks, const struct uevent *uevent);
 /** Handle a udev event: udev has processed the block device of this SCSI device. */
-void units_on_udev(struct disks *disks, const struct disk_address *address);
-void units_remove(struct disks *disks, struct unit *unit);
-void units_set_state(struct disks *disks, struct unit *unit, enum disk_state state);
+void sdev_on_udev(struct disks *disks, const struct disk_address *address);
+void sdev_remove(struct disks *disks, struct sdev *sdev);
+void sdev_set_state(struct disks *disks, struct sdev *sdev, enum disk_state state);
 /** Reread the state, size and diskseq of a device, and report any change. */
-void units_look(struct disks *disks, struct unit *unit);
+void sdev_refresh(struct disks *disks, struct sdev *sdev);
 /** Find or create a port. Returns NULL if pathd does not manage it, or if out of memory. */
-struct port *units_port(struct disks *disks, const struct disk_port *address);
+struct port *disks_ensure_port(struct disks *disks, const struct disk_port *address);
 /** Schedule the pending callbacks and completions to run after the current call has returned. */
-void disks_later(struct disks *disks);
-void units_tell_later(struct disks *disks);
+void disks_schedule_deferred(struct disks *disks);
+void disks_report_lun_changes(struct disks *disks);
 /** Free the ports of removed hosts that are no longer referenced. */
-void units_end_ports(struct disks *disks);
+void disks_free_stale_ports(struct disks *disks);
 
 /* ---- calls.c ---- */
 
@@ -128,16 +128,16 @@ void disk_call_refuse(struct disk_call *call);
 /**
  * Restart the timeout of a CALL_WAITING command, to exclude the time spent waiting for other scans.
  */
-void disk_call_begin_anew(struct disk_call *call);
+void disk_call_restart_timeout(struct disk_call *call);
 void disk_call_free(struct disk_call *call);
-void disk_calls_answer_refused(struct disks *disks);
-void disk_calls_answer_starved(struct disks *disks);
+void disk_calls_complete_refused(struct disks *disks);
+void disk_calls_complete_nomem(struct disks *disks);
 bool disk_call_is_report_luns(const struct disk_call *call);
 
 /* ---- channel.c ---- */
 
 /** Send a command through sg. The device must exist and have an sg node. */
-void channel_send(struct disks *disks, struct unit *unit, struct disk_call *call);
+void channel_send(struct disks *disks, struct sdev *sdev, struct disk_call *call);
 /** Complete a command as timed out while the kernel or a worker job still holds it. */
 void channel_abandon(struct disk_call *call);
 /** Detach the channel from its device, which has been removed. */
@@ -150,23 +150,23 @@ void channels_close(struct disks *disks);
  * Return true if the disk is mounted, held by device-mapper or otherwise opened exclusively. May
  * block on the disk, so call it from a worker thread.
  */
-bool held_now(const struct disk_address *address);
-/** Start held_now() in a worker thread, unless it is running. The result goes to unit->held. */
-void held_probe(struct disks *disks, struct unit *unit);
+bool exclusive_open_is_busy(const struct disk_address *address);
+/** Start exclusive_open_is_busy() in a worker thread, unless it is running. The result goes to unit->held. */
+void held_probe(struct disks *disks, struct sdev *sdev);
 
 /* ---- trial.c ---- */
 
-int trials_open(struct disks *disks, struct fault *fault);
+int test_reads_open(struct disks *disks, struct fault *fault);
 /** Clean up without waiting for hung reads. */
-void trials_close(struct disks *disks);
+void test_reads_close(struct disks *disks);
 /** Return true if the command is a READ that can be sent through the block device. */
-bool trial_wanted(const struct unit *unit, const struct disk_call *call);
-void trial_send(struct disks *disks, struct unit *unit, struct disk_call *call);
+bool test_read_applies(const struct sdev *sdev, const struct disk_call *call);
+void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *call);
 
 /* ---- reset.c ---- */
 
 /** Send LOGICAL UNIT RESET. The device must exist and have an sg node. */
-void reset_send(struct disks *disks, struct unit *unit, struct disk_call *call);
+void reset_send(struct disks *disks, struct sdev *sdev, struct disk_call *call);
 /** Clean up without waiting for hung resets. */
 void resets_close(struct disks *disks);
 
@@ -177,9 +177,9 @@ void scan_for(struct disks *disks, struct port *port, struct disk_call *call);
 /**
  * If a scan of this LUN is in flight, delete the device that it creates as soon as it completes.
  */
-void scan_forget(struct port *port, uint64_t lun);
+void scan_cancel(struct port *port, uint64_t lun);
 /** Return true if such a cancelled scan is still in flight and no later scan wants the LUN. */
-bool scan_is_forgotten(const struct port *port, uint64_t lun);
+bool scan_is_cancelled(const struct port *port, uint64_t lun);
 /** Return true if a scan that pathd started covers this LUN. */
 bool scan_expects(const struct port *port, uint64_t lun);
 void scans_close(struct disks *disks);
@@ -187,13 +187,13 @@ void scans_close(struct disks *disks);
 /* ---- actions.c ---- */
 
 /** Apply the port's timeout settings to a new disk. */
-void actions_on_new(struct disks *disks, struct unit *unit);
+void actions_on_new(struct disks *disks, struct sdev *sdev);
 
 /* ---- renew.c ---- */
 
-int renewals_open(struct disks *disks, struct fault *fault);
+int realloc_requests_open(struct disks *disks, struct fault *fault);
 /** Drop the reallocations that have not started. The next daemon repeats them. */
-void renewals_close(struct disks *disks);
+void realloc_requests_close(struct disks *disks);
 
 /* ---- states.c ---- */
 
@@ -206,28 +206,28 @@ void states_sweep(struct disks *disks, struct port *port);
 
 void target_describe(const struct port *port, struct disk_target *out);
 /** Call the target() callback if the port has gained its first disk or lost its last one. */
-void target_tell(struct disks *disks, struct port *port);
+void target_report(struct disks *disks, struct port *port);
 
 /* ---- claims.c ---- */
 
 void claims_open(const char *run_dir);
 /** Remove the markers whose session, host or device no longer exists. */
-void claims_end_stale(const char *run_dir);
+void claims_remove_stale(const char *run_dir);
 /** Write the markers that are still pending. */
 void claims_close(struct disks *disks);
 /** Remove the markers of a removed device, because another device may reuse its address. */
-void claims_unit_gone(const struct disks *disks, const struct unit *unit);
+void claims_sdev_removed(const struct disks *disks, const struct sdev *sdev);
 
 /* ---- same-unit.c ---- */
 
 /**
  * Index a disk by its WWID. It may belong to any port, including one that pathd does not manage.
  */
-void same_unit_add(struct disks *disks, dev_t device);
+void same_lun_add(struct disks *disks, dev_t device);
 /** Reread the WWID of a disk, which may have changed. */
-void same_unit_renew(struct disks *disks, dev_t device);
-void same_unit_gone(struct disks *disks, dev_t device);
-void same_unit_free(struct disks *disks);
+void same_lun_refresh(struct disks *disks, dev_t device);
+void same_lun_remove(struct disks *disks, dev_t device);
+void same_lun_free(struct disks *disks);
 
 /* ---- listen.c ---- */
 

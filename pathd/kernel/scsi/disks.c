@@ -18,24 +18,24 @@
 
 /* ---- deferred work ---- */
 
-static int on_later(sd_event_source *source, int fd, uint32_t events, void *userdata)
+static int on_deferred(sd_event_source *source, int fd, uint32_t events, void *userdata)
 {
 	struct disks *disks = userdata;
 
 	if (disks->host_gone) {
 		disks->host_gone = false;
-		claims_end_stale(disks->run_dir);
-		units_end_ports(disks);
+		claims_remove_stale(disks->run_dir);
+		disks_free_stale_ports(disks);
 	}
-	disk_calls_answer_refused(disks);
-	disk_calls_answer_starved(disks);
-	units_tell_later(disks);
+	disk_calls_complete_refused(disks);
+	disk_calls_complete_nomem(disks);
+	disks_report_lun_changes(disks);
 	return 0;
 }
 
 /* ---- setup ---- */
 
-static int need_sg(struct fault *fault)
+static int load_sg(struct fault *fault)
 {
 	/*
 	 * Loading the module also creates sg nodes for existing devices. Check sysfs first, because
@@ -50,22 +50,22 @@ static int need_sg(struct fault *fault)
 
 static int set_up(struct disks *disks, struct fault *fault)
 {
-	int result = need_sg(fault);
+	int result = load_sg(fault);
 
 	if (result < 0)
 		return result;
 	if (disk_table_open(&disks->table) < 0)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	result = loop_add_work(disks->event, &disks->later, on_later, disks);
+	result = loop_add_work(disks->event, &disks->later, on_deferred, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch the disks: %s", strerror(-result));
-	result = crew_new(disks->event, THREADS_MAX, &disks->crew, fault);
+	result = worker_pool_new(disks->event, THREADS_MAX, &disks->worker_pool, fault);
 	if (result < 0)
 		return result;
-	result = renewals_open(disks, fault);
+	result = realloc_requests_open(disks, fault);
 	if (result < 0)
 		return result;
-	result = trials_open(disks, fault);
+	result = test_reads_open(disks, fault);
 	if (result < 0)
 		return result;
 	claims_open(disks->run_dir);
@@ -74,12 +74,12 @@ static int set_up(struct disks *disks, struct fault *fault)
 }
 
 /* Enable callbacks. The owner queries the initial devices itself, so they are not reported. */
-static void begin_telling(struct disks *disks)
+static void enable_callbacks(struct disks *disks)
 {
 	struct port *port;
 
 	list_for_each(port, &disks->table.ports, node) {
-		target_tell(disks, port);
+		target_report(disks, port);
 		port->luns_changed = false;
 	}
 	disks->opening = false;
@@ -104,8 +104,8 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	list_init(&disks->channels);
 	list_init(&disks->parked);
 	list_init(&disks->resets);
-	hash_init(&disks->shown);
-	hash_init(&disks->shown_by_device);
+	hash_init(&disks->wwid_index);
+	hash_init(&disks->wwids_by_device);
 	disks->event = event;
 	disks->events = events;
 	disks->owner = owner;
@@ -117,7 +117,7 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	result = set_up(disks, fault);
 	if (result < 0)
 		return result;
-	begin_telling(disks);
+	enable_callbacks(disks);
 	*out = take(disks);
 	return 0;
 }
@@ -133,11 +133,11 @@ static void drop_table(struct disks *disks)
 	while (!list_empty(&disks->table.ports)) {
 		struct port *port = list_first(&disks->table.ports, struct port, node);
 
-		while (!list_empty(&port->units)) {
-			struct unit *unit = list_first(&port->units, struct unit, node);
+		while (!list_empty(&port->sdevs)) {
+			struct sdev *sdev = list_first(&port->sdevs, struct sdev, node);
 
-			sd_event_source_disable_unref(unit->settle);
-			disk_table_remove(&disks->table, unit);
+			sd_event_source_disable_unref(sdev->settle);
+			disk_table_remove(&disks->table, sdev);
 		}
 		disk_table_remove_port(port);
 	}
@@ -150,16 +150,16 @@ void disks_close(struct disks *disks)
 		return;
 	states_close(disks);
 	claims_close(disks);
-	crew_free(disks->crew, CLOSE_WAIT_MS);
-	renewals_close(disks);
+	worker_pool_free(disks->worker_pool, CLOSE_WAIT_MS);
+	realloc_requests_close(disks);
 	disks_listen_close(disks);
 	channels_close(disks);
-	trials_close(disks);
+	test_reads_close(disks);
 	resets_close(disks);
 	scans_close(disks);
 	drop_refused(disks);
 	drop_table(disks);
-	same_unit_free(disks);
+	same_lun_free(disks);
 	sd_event_source_disable_unref(disks->later);
 	free(disks);
 }
@@ -169,12 +169,12 @@ void disks_close(struct disks *disks)
 bool disks_find(const struct disks *disks, const struct disk_port *port, uint64_t lun,
 		struct disk *out)
 {
-	const struct unit *unit =
+	const struct sdev *sdev =
 		disk_table_find(&disks->table, &(struct disk_address){ .port = *port, .lun = lun });
 
-	if (!unit || unit->ending)
+	if (!sdev || sdev->ending)
 		return false;
-	*out = unit->disk;
+	*out = sdev->disk;
 	return true;
 }
 
@@ -183,16 +183,16 @@ bool disks_have(const struct disks *disks, const struct disk_port *address, uint
 	const struct port *port = disk_table_find_port(&disks->table, address);
 
 	return disk_table_find(&disks->table, &(struct disk_address){ .port = *address, .lun = lun }) ||
-	       (port && scan_is_forgotten(port, lun));
+	       (port && scan_is_cancelled(port, lun));
 }
 
 bool disks_by_device(const struct disks *disks, dev_t device, struct disk *out)
 {
-	const struct unit *unit = disk_table_find_device(&disks->table, device);
+	const struct sdev *sdev = disk_table_find_device(&disks->table, device);
 
-	if (!unit)
+	if (!sdev)
 		return false;
-	*out = unit->disk;
+	*out = sdev->disk;
 	return true;
 }
 
@@ -200,20 +200,20 @@ size_t disks_luns(const struct disks *disks, const struct disk_port *address, ui
 		  size_t max)
 {
 	const struct port *port = disk_table_find_port(&disks->table, address);
-	const struct unit *unit;
+	const struct sdev *sdev;
 	size_t count = 0;
 
 	if (!port)
 		return 0;
-	list_for_each(unit, &port->units, node) {
+	list_for_each(sdev, &port->sdevs, node) {
 		/*
 		 * List only devices that have or will get a block device; this excludes enclosures,
 		 * for example.
 		 */
-		if (unit->ending || !unit->is_disk || scan_is_forgotten(port, unit->disk.lun))
+		if (sdev->ending || !sdev->is_disk || scan_is_cancelled(port, sdev->disk.lun))
 			continue;
 		if (count < max)
-			luns[count] = unit->disk.lun;
+			luns[count] = sdev->disk.lun;
 		count++;
 	}
 	return count;
@@ -226,7 +226,7 @@ void disks_visit_targets(const struct disks *disks,
 	struct disk_target target;
 
 	list_for_each(port, &disks->table.ports, node) {
-		if (!port->target_told)
+		if (!port->target_reported)
 			continue;
 		target_describe(port, &target);
 		visit(owner, &target);

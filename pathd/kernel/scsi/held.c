@@ -13,15 +13,15 @@
 #include "disks-private.h"
 #include "manager/timer.h"
 
-struct held_job {
-	struct crew_job job;
+struct exclusive_open_job {
+	struct worker_job job;
 	struct disks *disks;
 	struct disk_address address;
-	uint64_t asked_ms;
+	uint64_t requested_ms;
 	bool held;
 };
 
-bool held_now(const struct disk_address *address)
+bool exclusive_open_is_busy(const struct disk_address *address)
 {
 	struct sysfs_device device;
 	char node[48];
@@ -34,50 +34,50 @@ bool held_now(const struct disk_address *address)
 	return fd < 0 && errno == EBUSY;
 }
 
-static void run_open(struct crew_job *crew_job)
+static void run_open(struct worker_job *worker_job)
 {
-	struct held_job *job = container_of(crew_job, struct held_job, job);
+	struct exclusive_open_job *job = container_of(worker_job, struct exclusive_open_job, job);
 
-	job->held = held_now(&job->address);
+	job->held = exclusive_open_is_busy(&job->address);
 }
 
-static void on_opened(struct crew_job *crew_job, bool ended)
+static void on_opened(struct worker_job *worker_job, bool ended)
 {
-	cleanup(freep) struct held_job *job = container_of(crew_job, struct held_job, job);
-	struct unit *unit = ended ? NULL : disk_table_find(&job->disks->table, &job->address);
+	cleanup(freep) struct exclusive_open_job *job = container_of(worker_job, struct exclusive_open_job, job);
+	struct sdev *sdev = ended ? NULL : disk_table_find(&job->disks->table, &job->address);
 
-	if (!unit || !unit->opening) /* another disk may have reused the address */
+	if (!sdev || !sdev->opening) /* another disk may have reused the address */
 		return;
-	unit->opening = false;
-	unit->held = job->held;
-	unit->held_ms = job->asked_ms;
+	sdev->opening = false;
+	sdev->held = job->held;
+	sdev->held_ms = job->requested_ms;
 }
 
-void held_probe(struct disks *disks, struct unit *unit)
+void held_probe(struct disks *disks, struct sdev *sdev)
 {
-	struct held_job *job = unit->opening ? NULL : calloc(1, sizeof(*job));
+	struct exclusive_open_job *job = sdev->opening ? NULL : calloc(1, sizeof(*job));
 
 	if (!job)
 		return;
 	job->job.run = run_open;
 	job->job.done = on_opened;
 	job->disks = disks;
-	job->address = unit_address(unit);
-	job->asked_ms = loop_now_ms(disks->event);
-	unit->opening = true;
-	crew_submit(disks->crew, &unit->port->open, &job->job);
+	job->address = sdev_address(sdev);
+	job->requested_ms = loop_now_ms(disks->event);
+	sdev->opening = true;
+	worker_pool_submit(disks->worker_pool, &sdev->port->open, &job->job);
 }
 
 int disks_check_free(struct disks *disks, dev_t device, uint64_t since_ms)
 {
-	struct unit *unit = disk_table_find_device(&disks->table, device);
+	struct sdev *sdev = disk_table_find_device(&disks->table, device);
 	bool known;
 
-	if (!unit || unit->ending)
+	if (!sdev || sdev->ending)
 		return 0;
-	known = unit->held_ms >= since_ms;
-	if (known && !unit->held)
+	known = sdev->held_ms >= since_ms;
+	if (known && !sdev->held)
 		return 0;
-	held_probe(disks, unit);
+	held_probe(disks, sdev);
 	return known ? -EBUSY : -EAGAIN;
 }

@@ -27,7 +27,7 @@ struct listen {
 	struct udev *udev;
 	struct udev_monitor *monitor;
 	sd_event_source *udev_source;
-	struct crew_lane lane;
+	struct worker_queue queue;
 	bool resyncing;
 	bool resync_again;
 };
@@ -35,7 +35,7 @@ struct listen {
 /* ---- resync from sysfs ---- */
 
 struct resync_job {
-	struct crew_job job;
+	struct worker_job job;
 	struct disks *disks;
 	struct sysfs_device *found;
 	size_t count;
@@ -63,31 +63,31 @@ static void note_device(void *owner, const struct disk_address *address)
 	job->found[job->count++] = device;
 }
 
-static void run_resync(struct crew_job *crew_job)
+static void run_resync(struct worker_job *worker_job)
 {
-	struct resync_job *job = container_of(crew_job, struct resync_job, job);
+	struct resync_job *job = container_of(worker_job, struct resync_job, job);
 
 	sysfs_visit_devices(note_device, job);
 }
 
 /* Remove the devices that no longer exist in sysfs. */
-static void end_missing(struct disks *disks)
+static void remove_missing(struct disks *disks)
 {
 	struct port *port;
-	struct unit *unit, *after;
+	struct sdev *sdev, *after;
 
 	list_for_each(port, &disks->table.ports, node)
-		list_for_each_safe(unit, after, &port->units, node) {
-			const struct disk_address address = unit_address(unit);
+		list_for_each_safe(sdev, after, &port->sdevs, node) {
+			const struct disk_address address = sdev_address(sdev);
 
 			if (!sysfs_exists(&address, "type", ""))
-				units_remove(disks, unit);
+				sdev_remove(disks, sdev);
 		}
 }
 
-static void on_resynced(struct crew_job *crew_job, bool ended)
+static void on_resynced(struct worker_job *worker_job, bool ended)
 {
-	cleanup(freep) struct resync_job *job = container_of(crew_job, struct resync_job, job);
+	cleanup(freep) struct resync_job *job = container_of(worker_job, struct resync_job, job);
 	cleanup(freep) struct sysfs_device *found = job->found;
 	struct disks *disks = job->disks;
 
@@ -99,8 +99,8 @@ static void on_resynced(struct crew_job *crew_job, bool ended)
 	 */
 	for (size_t i = 0; i < job->count; i++)
 		if (sysfs_exists(&found[i].address, "type", ""))
-			units_apply(disks, &found[i], false);
-	end_missing(disks);
+			sdev_apply(disks, &found[i], false);
+	remove_missing(disks);
 	disks->listen->resyncing = false;
 	if (disks->listen->resync_again)
 		resync(disks);
@@ -121,13 +121,13 @@ static void resync(struct disks *disks)
 	job->job.done = on_resynced;
 	job->disks = disks;
 	listen->resyncing = true;
-	crew_submit(disks->crew, &listen->lane, &job->job);
+	worker_pool_submit(disks->worker_pool, &listen->queue, &job->job);
 }
 
 /* ---- kernel uevents ---- */
 
 /* Receive and process one uevent. Returns false if there are no more. */
-static bool hear_kernel(struct disks *disks)
+static bool receive_uevent(struct disks *disks)
 {
 	char bytes[UEVENT_SIZE_MAX];
 	struct sockaddr_nl from = { 0 };
@@ -146,7 +146,7 @@ static bool hear_kernel(struct disks *disks)
 	/* Any process can send to this socket. Only port ID 0 is the kernel. */
 	if (from.nl_pid == 0 && !(message.msg_flags & MSG_TRUNC) &&
 	    uevent_decode(bytes, (size_t)length, &uevent) == 0)
-		units_on_uevent(disks, &uevent);
+		sdev_on_uevent(disks, &uevent);
 	return true;
 }
 
@@ -154,7 +154,7 @@ static int on_kernel(sd_event_source *source, int fd, uint32_t events, void *use
 {
 	struct disks *disks = userdata;
 
-	while (hear_kernel(disks) && !loop_turn_over(disks->event))
+	while (receive_uevent(disks) && !time_slice_expired(disks->event))
 		;
 	return 0;
 }
@@ -184,7 +184,7 @@ static int open_kernel(struct disks *disks, struct fault *fault)
 /* ---- udev ---- */
 
 /* Receive and process one udev event. Returns false if there are no more. */
-static bool hear_udev(struct disks *disks)
+static bool receive_udev_event(struct disks *disks)
 {
 	struct udev_device *device;
 	struct disk_address address;
@@ -200,7 +200,7 @@ static bool hear_udev(struct disks *disks)
 	action = udev_device_get_action(device);
 	path = udev_device_get_devpath(device);
 	if (path && disk_address_in_path(path, &address) && action && strcmp(action, "remove") != 0)
-		units_on_udev(disks, &address);
+		sdev_on_udev(disks, &address);
 	udev_device_unref(device);
 	return true;
 }
@@ -210,7 +210,7 @@ static int on_udev(sd_event_source *source, int fd, uint32_t events, void *userd
 	struct disks *disks = userdata;
 
 	/* Process the kernel's event for a device before udev's. */
-	while ((hear_kernel(disks) || hear_udev(disks)) && !loop_turn_over(disks->event))
+	while ((receive_uevent(disks) || receive_udev_event(disks)) && !time_slice_expired(disks->event))
 		;
 	return 0;
 }
@@ -240,12 +240,12 @@ static int open_udev(struct disks *disks, struct fault *fault)
 
 /* ---- open and close ---- */
 
-static void apply_first(void *owner, const struct disk_address *address)
+static void add_initial_device(void *owner, const struct disk_address *address)
 {
 	struct sysfs_device device;
 
 	if (sysfs_read_device(address, &device) == 0)
-		units_apply(owner, &device, false);
+		sdev_apply(owner, &device, false);
 }
 
 int disks_listen_open(struct disks *disks, struct fault *fault)
@@ -256,13 +256,13 @@ int disks_listen_open(struct disks *disks, struct fault *fault)
 	if (!disks->listen)
 		return fault_set(fault, -ENOMEM, "out of memory");
 	disks->listen->kernel_fd = -1;
-	crew_lane_init(&disks->listen->lane);
+	worker_queue_init(&disks->listen->queue);
 	/* Start listening before reading sysfs, so that no event is missed. */
 	result = open_kernel(disks, fault);
 	if (result == 0)
 		result = open_udev(disks, fault);
 	if (result == 0)
-		sysfs_visit_devices(apply_first, disks);
+		sysfs_visit_devices(add_initial_device, disks);
 	return result;
 }
 

@@ -22,14 +22,14 @@
 
 #include "disks-private.h"
 
-#define CALM_S 5 /* our own limit: a session that recovers quickly is back by then */
+#define DELAY_S 5 /* our own limit: a session that recovers quickly is back by then */
 /* Disks processed in parallel: enough to finish 10,000 before their requests are too old. */
-#define RENEWERS 16
+#define THREADS_MAX 16
 #define CLOSE_WAIT_MS 500
 
-struct renewal {
-	struct crew_job job;
-	struct crew_lane lane; /* a separate queue, because the disk may be removed */
+struct realloc_job {
+	struct worker_job job;
+	struct worker_queue queue; /* a separate queue, because the disk may be removed */
 	struct list node;      /* in disks->reallocs until its session's turn */
 	struct timespec due;
 	struct disks *disks;
@@ -37,34 +37,34 @@ struct renewal {
 	char file[64];
 	char depth_file[64]; /* nr_requests, which a scheduler change resets */
 	char name[32];       /* name of the block device */
-	bool lent;           /* copy of the device's flag */
+	bool temp_scheduler;           /* copy of the device's flag */
 };
 
 /*
  * Read the active scheduler: "mq-deadline" from "[mq-deadline] kyber none", and "none" from "none"
  * or "mq-deadline [none]".
  */
-static bool read_scheduler(const struct renewal *renewal, char name[32])
+static bool read_scheduler(const struct realloc_job *realloc_job, char name[32])
 {
 	char text[128];
 	const char *from;
 
-	if (!sysfs_read_attribute(&renewal->address, renewal->file, text, sizeof(text)))
+	if (!sysfs_read_attribute(&realloc_job->address, realloc_job->file, text, sizeof(text)))
 		return false;
 	from = strchr(text, '[');
 	return sscanf(from ? from + 1 : text, "%31[^] \n]", name) == 1;
 }
 
-static void replace_scheduler(const struct renewal *renewal, const char *name)
+static void replace_scheduler(const struct realloc_job *realloc_job, const char *name)
 {
 	char depth[16];
 	const bool has_depth =
-		sysfs_read_attribute(&renewal->address, renewal->depth_file, depth, sizeof(depth));
+		sysfs_read_attribute(&realloc_job->address, realloc_job->depth_file, depth, sizeof(depth));
 
-	sysfs_write_attribute(&renewal->address, renewal->file, "none");
-	sysfs_write_attribute(&renewal->address, renewal->file, name);
+	sysfs_write_attribute(&realloc_job->address, realloc_job->file, "none");
+	sysfs_write_attribute(&realloc_job->address, realloc_job->file, name);
 	if (has_depth)
-		sysfs_write_attribute(&renewal->address, renewal->depth_file, depth);
+		sysfs_write_attribute(&realloc_job->address, realloc_job->depth_file, depth);
 }
 
 /*
@@ -72,62 +72,62 @@ static void replace_scheduler(const struct renewal *renewal, const char *name)
  * Such a disk therefore gets a temporary scheduler while it is in a map. The map bypasses the
  * scheduler, so this does not affect how I/O is scheduled.
  */
-static void run_renewal(struct crew_job *job)
+static void run_realloc(struct worker_job *job)
 {
-	struct renewal *renewal = container_of(job, struct renewal, job);
+	struct realloc_job *realloc_job = container_of(job, struct realloc_job, job);
 	char name[32];
 	bool mapped, has_none;
 
-	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &renewal->due, NULL);
+	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &realloc_job->due, NULL);
 	/*
 	 * Removing a scheduler waits uninterruptibly for all commands, so skip a blocked disk. Its
 	 * session has failed again, and that failure schedules another reallocation.
 	 */
-	if (sysfs_read_state(&renewal->address) == DISK_BLOCKED || !read_scheduler(renewal, name))
+	if (sysfs_read_state(&realloc_job->address) == DISK_BLOCKED || !read_scheduler(realloc_job, name))
 		return;
-	mapped = sysfs_is_mapped(&renewal->address, renewal->name);
+	mapped = sysfs_is_mapped(&realloc_job->address, realloc_job->name);
 	has_none = strcmp(name, "none") == 0;
-	if (!has_none && (mapped || !renewal->lent))
-		replace_scheduler(renewal, name);
+	if (!has_none && (mapped || !realloc_job->temp_scheduler))
+		replace_scheduler(realloc_job, name);
 	else if (!has_none)
-		sysfs_write_attribute(&renewal->address, renewal->file, "none");
+		sysfs_write_attribute(&realloc_job->address, realloc_job->file, "none");
 	else if (mapped)
-		replace_scheduler(renewal, "mq-deadline");
-	renewal->lent = mapped && (renewal->lent || has_none);
+		replace_scheduler(realloc_job, "mq-deadline");
+	realloc_job->temp_scheduler = mapped && (realloc_job->temp_scheduler || has_none);
 }
 
 /* ---- loop thread ---- */
 
 static void start_due(struct disks *disks)
 {
-	while (!list_empty(&disks->renewals)) {
-		struct renewal *renewal = list_first(&disks->renewals, struct renewal, node);
+	while (!list_empty(&disks->reallocs)) {
+		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job, node);
 
-		if (disks->renewing > 0 && !port_equal(&disks->renewed, &renewal->address.port))
+		if (disks->renewing > 0 && !port_equal(&disks->renewed, &realloc_job->address.port))
 			return;
-		list_remove(&renewal->node);
-		disks->renewed = renewal->address.port;
+		list_remove(&realloc_job->node);
+		disks->renewed = realloc_job->address.port;
 		disks->renewing++;
-		crew_submit(disks->renewers, &renewal->lane, &renewal->job);
+		worker_pool_submit(disks->realloc_pool, &realloc_job->queue, &realloc_job->job);
 	}
 }
 
-static void renew(struct disks *disks, struct unit *unit);
+static void schedule_realloc(struct disks *disks, struct sdev *sdev);
 
-static void on_renewed(struct crew_job *job, bool ended)
+static void on_realloc_done(struct worker_job *job, bool ended)
 {
-	struct renewal *renewal = container_of(job, struct renewal, job);
-	struct disks *disks = renewal->disks;
-	struct unit *unit = disk_table_find(&disks->table, &renewal->address);
+	struct realloc_job *realloc_job = container_of(job, struct realloc_job, job);
+	struct disks *disks = realloc_job->disks;
+	struct sdev *sdev = disk_table_find(&disks->table, &realloc_job->address);
 
 	disks->renewing--;
-	if (unit && !ended) {
-		unit->renewing = false;
-		unit->lent = renewal->lent;
-		if (unit->renew_again)
-			renew(disks, unit);
+	if (sdev && !ended) {
+		sdev->renewing = false;
+		sdev->temp_scheduler = realloc_job->temp_scheduler;
+		if (sdev->realloc_again)
+			schedule_realloc(disks, sdev);
 	}
-	free(renewal);
+	free(realloc_job);
 	if (!ended)
 		start_due(disks);
 }
@@ -136,69 +136,69 @@ static void on_renewed(struct crew_job *job, bool ended)
  * Run only one job per disk: a second one would mistake the transient "none" for the disk's
  * setting.
  */
-static void renew(struct disks *disks, struct unit *unit)
+static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 {
-	struct renewal *renewal;
+	struct realloc_job *realloc_job;
 
-	unit->renew_again = unit->renewing;
-	if (unit->renewing || unit->ending || unit->block == 0)
+	sdev->realloc_again = sdev->renewing;
+	if (sdev->renewing || sdev->ending || sdev->block == 0)
 		return;
-	renewal = calloc(1, sizeof(*renewal));
-	if (!renewal)
+	realloc_job = calloc(1, sizeof(*realloc_job));
+	if (!realloc_job)
 		return;
-	renewal->job.run = run_renewal;
-	renewal->job.done = on_renewed;
-	renewal->disks = disks;
-	renewal->address = unit_address(unit);
-	renewal->lent = unit->lent;
-	snprintf(renewal->file, sizeof(renewal->file), "block/%s/queue/scheduler", unit->block_name);
-	snprintf(renewal->depth_file, sizeof(renewal->depth_file), "block/%s/queue/nr_requests",
-		 unit->block_name);
-	snprintf(renewal->name, sizeof(renewal->name), "%s", unit->block_name);
-	clock_gettime(CLOCK_MONOTONIC, &renewal->due);
-	renewal->due.tv_sec += CALM_S;
-	crew_lane_init(&renewal->lane);
-	unit->renewing = true;
-	list_append(&disks->renewals, &renewal->node);
+	realloc_job->job.run = run_realloc;
+	realloc_job->job.done = on_realloc_done;
+	realloc_job->disks = disks;
+	realloc_job->address = sdev_address(sdev);
+	realloc_job->temp_scheduler = sdev->temp_scheduler;
+	snprintf(realloc_job->file, sizeof(realloc_job->file), "block/%s/queue/scheduler", sdev->block_name);
+	snprintf(realloc_job->depth_file, sizeof(realloc_job->depth_file), "block/%s/queue/nr_requests",
+		 sdev->block_name);
+	snprintf(realloc_job->name, sizeof(realloc_job->name), "%s", sdev->block_name);
+	clock_gettime(CLOCK_MONOTONIC, &realloc_job->due);
+	realloc_job->due.tv_sec += DELAY_S;
+	worker_queue_init(&realloc_job->queue);
+	sdev->renewing = true;
+	list_append(&disks->reallocs, &realloc_job->node);
 	start_due(disks);
 }
 
-void disks_renew(struct disks *disks, const struct disk_port *address)
+void disks_realloc_requests(struct disks *disks, const struct disk_port *address)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
-	struct unit *unit;
+	struct sdev *sdev;
 
 	if (port)
-		list_for_each(unit, &port->units, node)
-			renew(disks, unit);
+		list_for_each(sdev, &port->sdevs, node)
+			schedule_realloc(disks, sdev);
 }
 
-void disks_end_loans(struct disks *disks, const struct disk_port *address)
+void disks_restore_schedulers(struct disks *disks, const struct disk_port *address)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
-	struct unit *unit;
+	struct sdev *sdev;
 
 	if (port)
-		list_for_each(unit, &port->units, node)
-			if (unit->lent || unit->renewing)
-				renew(disks, unit);
+		list_for_each(sdev, &port->sdevs, node)
+			if (sdev->temp_scheduler || sdev->renewing)
+				schedule_realloc(disks, sdev);
 }
 
-int renewals_open(struct disks *disks, struct fault *fault)
+int realloc_requests_open(struct disks *disks, struct fault *fault)
 {
-	list_init(&disks->renewals);
-	return crew_new(disks->event, RENEWERS, &disks->renewers, fault);
+	list_init(&disks->reallocs);
+	return worker_pool_new(disks->event, THREADS_MAX, &disks->realloc_pool, fault);
 }
 
-void renewals_close(struct disks *disks)
+void realloc_requests_close(struct disks *disks)
 {
-	if (!disks->renewers)
+	if (!disks->realloc_pool)
 		return;
-	crew_free(disks->renewers, CLOSE_WAIT_MS);
-	while (!list_empty(&disks->renewals)) {
-		struct renewal *renewal = list_first(&disks->renewals, struct renewal, node);
+	worker_pool_free(disks->realloc_pool, CLOSE_WAIT_MS);
+	while (!list_empty(&disks->reallocs)) {
+		struct realloc_job *realloc_job = list_first(&disks->reallocs, struct realloc_job, node);
 
-		list_remove(&renewal->node);
-		free(renewal);
+		list_remove(&realloc_job->node);
+		free(realloc_job);
 	}
 }

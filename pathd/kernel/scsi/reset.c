@@ -21,7 +21,7 @@
 #define NO_ESCALATE 0x100
 
 struct reset_job {
-	struct crew_job job;
+	struct worker_job job;
 	struct disk_call *call; /* loop thread only */
 	struct disk_address address;
 	unsigned int sg_minor;
@@ -29,9 +29,9 @@ struct reset_job {
 	enum plane_outcome outcome;
 };
 
-static void run_reset(struct crew_job *crew_job)
+static void run_reset(struct worker_job *worker_job)
 {
-	struct reset_job *job = container_of(crew_job, struct reset_job, job);
+	struct reset_job *job = container_of(worker_job, struct reset_job, job);
 	cleanup(closep) int fd = sg_open(&job->address, job->sg_minor, job->run_dir);
 	int what = SG_SCSI_RESET_DEVICE | NO_ESCALATE;
 
@@ -43,13 +43,13 @@ static void run_reset(struct crew_job *crew_job)
 	 * most.
 	 */
 	fcntl(fd, F_SETFL, 0);
-	job->outcome = ioctl(fd, SG_SCSI_RESET, &what) == 0 ? PLANE_OUTCOME_ANSWERED
+	job->outcome = ioctl(fd, SG_SCSI_RESET, &what) == 0 ? PLANE_OUTCOME_RESPONSE
 							    : PLANE_OUTCOME_LOST;
 }
 
-static void on_reset(struct crew_job *crew_job, bool ended)
+static void on_reset(struct worker_job *worker_job, bool ended)
 {
-	cleanup(freep) struct reset_job *job = container_of(crew_job, struct reset_job, job);
+	cleanup(freep) struct reset_job *job = container_of(worker_job, struct reset_job, job);
 
 	if (ended)
 		disk_call_free(job->call);
@@ -57,7 +57,7 @@ static void on_reset(struct crew_job *crew_job, bool ended)
 		disk_call_end(job->call, job->outcome);
 }
 
-void reset_send(struct disks *disks, struct unit *unit, struct disk_call *call)
+void reset_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 {
 	struct reset_job *job = calloc(1, sizeof(*job));
 
@@ -68,12 +68,12 @@ void reset_send(struct disks *disks, struct unit *unit, struct disk_call *call)
 	job->job.run = run_reset;
 	job->job.done = on_reset;
 	job->call = call;
-	job->address = unit_address(unit);
-	job->sg_minor = unit->sg_minor;
+	job->address = sdev_address(sdev);
+	job->sg_minor = sdev->sg_minor;
 	memcpy(job->run_dir, disks->run_dir, sizeof(job->run_dir));
 	call->stage = CALL_SENDING;
 	list_append(&disks->resets, &call->node);
-	crew_submit(disks->crew, &unit->port->work, &job->job);
+	worker_pool_submit(disks->worker_pool, &sdev->port->work, &job->job);
 }
 
 void resets_close(struct disks *disks)

@@ -18,94 +18,94 @@
 
 #include "disks-private.h"
 
-#define IDENTITY_SIZE 256
+#define WWID_SIZE 256
 #define MARK_PATH_SIZE 512
 
-struct shown {
-	struct hash_node by_identity;
+struct wwid_index {
+	struct hash_node by_wwid;
 	struct hash_node by_device;
 	dev_t device;
 };
 
-static bool read_identity(dev_t device, char out[IDENTITY_SIZE])
+static bool read_wwid(dev_t device, char out[WWID_SIZE])
 {
 	char path[64];
 
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/device/wwid", major(device),
 		 minor(device));
-	return text_file_line(AT_FDCWD, path, out, IDENTITY_SIZE) > 0;
+	return text_file_line(AT_FDCWD, path, out, WWID_SIZE) > 0;
 }
 
-static struct shown *find(const struct disks *disks, dev_t device)
+static struct wwid_index *find(const struct disks *disks, dev_t device)
 {
-	struct hash_node *node = hash_first(&disks->shown_by_device, hash_number(device));
-	struct shown *shown = hash_entry(node, struct shown, by_device);
+	struct hash_node *node = hash_first(&disks->wwids_by_device, hash_number(device));
+	struct wwid_index *wwid_index = hash_entry(node, struct wwid_index, by_device);
 
-	while (shown && shown->device != device) {
+	while (wwid_index && wwid_index->device != device) {
 		node = hash_next(node);
-		shown = hash_entry(node, struct shown, by_device);
+		wwid_index = hash_entry(node, struct wwid_index, by_device);
 	}
-	return shown;
+	return wwid_index;
 }
 
-static void drop(struct disks *disks, struct shown *shown)
+static void drop(struct disks *disks, struct wwid_index *wwid_index)
 {
-	hash_remove(&disks->shown, &shown->by_identity);
-	hash_remove(&disks->shown_by_device, &shown->by_device);
-	free(shown);
+	hash_remove(&disks->wwid_index, &wwid_index->by_wwid);
+	hash_remove(&disks->wwids_by_device, &wwid_index->by_device);
+	free(wwid_index);
 }
 
-void same_unit_gone(struct disks *disks, dev_t device)
+void same_lun_remove(struct disks *disks, dev_t device)
 {
-	struct shown *shown = find(disks, device);
+	struct wwid_index *wwid_index = find(disks, device);
 
-	if (shown)
-		drop(disks, shown);
+	if (wwid_index)
+		drop(disks, wwid_index);
 }
 
-void same_unit_add(struct disks *disks, dev_t device)
+void same_lun_add(struct disks *disks, dev_t device)
 {
-	char identity[IDENTITY_SIZE];
-	struct shown *shown;
+	char wwid[WWID_SIZE];
+	struct wwid_index *wwid_index;
 
-	if (find(disks, device) || !read_identity(device, identity))
+	if (find(disks, device) || !read_wwid(device, wwid))
 		return;
-	shown = calloc(1, sizeof(*shown));
-	if (!shown)
+	wwid_index = calloc(1, sizeof(*wwid_index));
+	if (!wwid_index)
 		return;
-	shown->device = device;
-	hash_put(&disks->shown, &shown->by_identity, hash_text(identity));
-	hash_put(&disks->shown_by_device, &shown->by_device, hash_number(device));
+	wwid_index->device = device;
+	hash_put(&disks->wwid_index, &wwid_index->by_wwid, hash_text(wwid));
+	hash_put(&disks->wwids_by_device, &wwid_index->by_device, hash_number(device));
 }
 
-void same_unit_renew(struct disks *disks, dev_t device)
+void same_lun_refresh(struct disks *disks, dev_t device)
 {
-	same_unit_gone(disks, device);
-	same_unit_add(disks, device);
+	same_lun_remove(disks, device);
+	same_lun_add(disks, device);
 }
 
-void same_unit_free(struct disks *disks)
+void same_lun_free(struct disks *disks)
 {
-	for (size_t i = 0; i < disks->shown_by_device.bucket_count; i++)
-		while (disks->shown_by_device.buckets[i])
-			drop(disks, hash_entry(disks->shown_by_device.buckets[i], struct shown,
+	for (size_t i = 0; i < disks->wwids_by_device.bucket_count; i++)
+		while (disks->wwids_by_device.buckets[i])
+			drop(disks, hash_entry(disks->wwids_by_device.buckets[i], struct wwid_index,
 					       by_device));
-	hash_clear(&disks->shown);
-	hash_clear(&disks->shown_by_device);
+	hash_clear(&disks->wwid_index);
+	hash_clear(&disks->wwids_by_device);
 }
 
 /* Read the iSCSI target name of a disk. Returns false if it does not belong to an iSCSI session. */
 static bool read_target(dev_t device, char *out, size_t size)
 {
-	char link[64], place[PATH_MAX];
+	char link[64], link_target[PATH_MAX];
 	const char *session;
 	unsigned int number;
 	ssize_t length;
 
 	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
-	length = readlink(link, place, sizeof(place) - 1);
-	place[length > 0 ? length : 0] = '\0';
-	session = strstr(place, "/session");
+	length = readlink(link, link_target, sizeof(link_target) - 1);
+	link_target[length > 0 ? length : 0] = '\0';
+	session = strstr(link_target, "/session");
 	return session && sscanf(session, "/session%u/", &number) == 1 &&
 	       sysfs_read_class(out, size, "iscsi_session/session%u/targetname", number);
 }
@@ -114,56 +114,56 @@ static bool read_target(dev_t device, char *out, size_t size)
  * Targets with default settings can report identical WWIDs for different LUNs. A WWID that is not
  * worldwide unique therefore identifies a LUN only within one target.
  */
-static bool is_same(dev_t device, const char *identity, dev_t other)
+static bool is_same_lun(dev_t device, const char *wwid, dev_t other)
 {
-	char its[IDENTITY_SIZE], target[256], its_target[256];
+	char other_wwid[WWID_SIZE], target[256], other_target[256];
 
-	if (!read_identity(other, its) || strcmp(its, identity) != 0)
+	if (!read_wwid(other, other_wwid) || strcmp(other_wwid, wwid) != 0)
 		return false;
-	return disk_wwid_is_worldwide(identity) ||
+	return disk_wwid_is_worldwide(wwid) ||
 	       (read_target(device, target, sizeof(target)) &&
-		read_target(other, its_target, sizeof(its_target)) &&
-		strcmp(target, its_target) == 0);
+		read_target(other, other_target, sizeof(other_target)) &&
+		strcmp(target, other_target) == 0);
 }
 
 /*
  * Collect the disks with this WWID, except @device, which is one of them. @device may be 0 if no
  * disk is known; the WWID must be worldwide unique in that case.
  */
-static size_t find_disks(const struct disks *disks, const char *identity, dev_t device,
-			 bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+static size_t find_disks(const struct disks *disks, const char *wwid, dev_t device,
+			 bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 			 size_t max)
 {
 	struct hash_node *node;
 	size_t count = 0;
 
-	for (node = hash_first(&disks->shown, hash_text(identity)); node && count < max;
+	for (node = hash_first(&disks->wwid_index, hash_text(wwid)); node && count < max;
 	     node = hash_next(node)) {
-		const struct shown *shown = container_of(node, struct shown, by_identity);
+		const struct wwid_index *wwid_index = container_of(node, struct wwid_index, by_wwid);
 
-		if (shown->device != device && counts(owner, shown->device) &&
-		    is_same(device, identity, shown->device))
-			others[count++] = shown->device;
+		if (wwid_index->device != device && filter(owner, wwid_index->device) &&
+		    is_same_lun(device, wwid, wwid_index->device))
+			others[count++] = wwid_index->device;
 	}
 	return count;
 }
 
-size_t disks_of_unit(const struct disks *disks, dev_t device,
-		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+size_t disks_of_lun(const struct disks *disks, dev_t device,
+		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max)
 {
-	char identity[IDENTITY_SIZE];
+	char wwid[WWID_SIZE];
 
-	return read_identity(device, identity)
-		       ? find_disks(disks, identity, device, counts, owner, others, max)
+	return read_wwid(device, wwid)
+		       ? find_disks(disks, wwid, device, filter, owner, others, max)
 		       : 0;
 }
 
 size_t disks_of_mark(const struct disks *disks, const char *mark,
-		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
+		     bool (*filter)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max)
 {
-	return find_disks(disks, mark, 0, counts, owner, others, max);
+	return find_disks(disks, mark, 0, filter, owner, others, max);
 }
 
 /* ---- WWID claim markers for the udev rules ---- */
@@ -173,9 +173,9 @@ static void mark_path(const struct disks *disks, const char *mark, char out[MARK
 	snprintf(out, MARK_PATH_SIZE, "%s/claimed/%s", disks->run_dir, mark);
 }
 
-bool disks_find_mark(const char *identity, char mark[DISK_MARK_SIZE])
+bool disks_find_mark(const char *wwid, char mark[DISK_MARK_SIZE])
 {
-	return disk_wwid_format(identity, mark, DISK_MARK_SIZE) && disk_wwid_is_worldwide(mark);
+	return disk_wwid_format(wwid, mark, DISK_MARK_SIZE) && disk_wwid_is_worldwide(mark);
 }
 
 bool disks_claim_mark(struct disks *disks, const char *mark)
@@ -190,12 +190,12 @@ bool disks_claim_mark(struct disks *disks, const char *mark)
 
 void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE])
 {
-	char identity[IDENTITY_SIZE];
+	char wwid[WWID_SIZE];
 
 	mark[0] = '\0';
-	if (read_identity(device, identity) && disk_wwid_is_worldwide(identity) &&
-	    strlen(identity) < DISK_MARK_SIZE && disks_claim_mark(disks, identity))
-		strcpy(mark, identity);
+	if (read_wwid(device, wwid) && disk_wwid_is_worldwide(wwid) &&
+	    strlen(wwid) < DISK_MARK_SIZE && disks_claim_mark(disks, wwid))
+		strcpy(mark, wwid);
 }
 
 void disks_release_identity(struct disks *disks, const char *mark)
@@ -206,15 +206,15 @@ void disks_release_identity(struct disks *disks, const char *mark)
 	unlink(path);
 }
 
-void disks_show_again(struct disks *disks, dev_t device)
+void disks_retrigger_udev(struct disks *disks, dev_t device)
 {
-	char link[64], place[PATH_MAX];
+	char link[64], link_target[PATH_MAX];
 	ssize_t length;
 
 	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
-	length = readlink(link, place, sizeof(place) - 1);
+	length = readlink(link, link_target, sizeof(link_target) - 1);
 	if (length <= 0)
 		return;
-	place[length] = '\0';
-	sysfs_trigger(strrchr(place, '/') + 1, "change");
+	link_target[length] = '\0';
+	sysfs_trigger(strrchr(link_target, '/') + 1, "change");
 }

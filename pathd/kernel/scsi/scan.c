@@ -23,18 +23,18 @@ struct scan {
 	struct list node;    /* in port->scans */
 	struct list waiting; /* struct disk_call */
 	uint64_t lun;
-	bool whole; /* scan all LUNs of the port if LUN 0 gets no device */
-	bool forgotten; /* delete the resulting device, unless a later scan wants it */
+	bool all_luns; /* scan all LUNs of the port if LUN 0 gets no device */
+	bool cancelled; /* delete the resulting device, unless a later scan wants it */
 };
 
 struct scan_job {
-	struct crew_job job;
+	struct worker_job job;
 	struct disks *disks;
 	struct port *port;
 	struct scan *scan;
 	struct disk_port address;
 	uint64_t lun;
-	bool whole;
+	bool all_luns;
 	bool iscsi;
 	/* Results: */
 	bool listed; /* all LUNs were scanned, and the port was up before and after */
@@ -64,7 +64,7 @@ static void add_found(void *owner, const struct disk_address *address)
 	job->found[job->found_count++] = device;
 }
 
-static bool port_is_there(const struct scan_job *job)
+static bool port_is_up(const struct scan_job *job)
 {
 	char session[32];
 
@@ -76,26 +76,26 @@ static void scan(struct scan_job *job)
 {
 	const struct disk_address address = { .port = job->address, .lun = job->lun };
 
-	if (!port_is_there(job) || sysfs_scan(&job->address, &job->lun) < 0)
+	if (!port_is_up(job) || sysfs_scan(&job->address, &job->lun) < 0)
 		return;
 	add_found(job, &address);
-	if (job->found_count > 0 || !job->whole || sysfs_scan(&job->address, NULL) < 0)
+	if (job->found_count > 0 || !job->all_luns || sysfs_scan(&job->address, NULL) < 0)
 		return;
 	sysfs_visit_devices(add_found, job);
-	job->listed = port_is_there(job);
+	job->listed = port_is_up(job);
 }
 
 /*
  * New disks need a lot of memory. Unlike all other jobs, a scan therefore clears PR_SET_IO_FLUSHER,
  * so that the kernel may write to other disks to reclaim memory.
  */
-static void run_scan(struct crew_job *crew_job)
+static void run_scan(struct worker_job *worker_job)
 {
 	const int flusher = prctl(PR_GET_IO_FLUSHER, 0, 0, 0, 0);
 
 	if (flusher == 1)
 		prctl(PR_SET_IO_FLUSHER, 0, 0, 0, 0);
-	scan(container_of(crew_job, struct scan_job, job));
+	scan(container_of(worker_job, struct scan_job, job));
 	if (flusher == 1)
 		prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
 }
@@ -103,39 +103,39 @@ static void run_scan(struct crew_job *crew_job)
 /* ---- loop thread ---- */
 
 /* Complete REPORT LUNS with an empty list. SPC-4, REPORT LUNS parameter data format. */
-static void answer_empty(struct disk_call *call)
+static void complete_empty_list(struct disk_call *call)
 {
 	static const uint8_t empty[8] = { 0 };
 	const uint32_t length = MIN_OF(call->copy.data_length, (uint32_t)sizeof(empty));
 
 	if (length > 0)
 		memcpy(call->copy.data, empty, length);
-	disk_call_finish(call, &(struct plane_result){ .outcome = PLANE_OUTCOME_ANSWERED,
+	disk_call_finish(call, &(struct plane_result){ .outcome = PLANE_OUTCOME_RESPONSE,
 						  .transferred = length });
 }
 
 /* Return a device of the port that has not rejected this REPORT LUNS yet, or NULL. */
-static struct unit *any_unit(const struct port *port, const struct disk_call *call)
+static struct sdev *any_sdev(const struct port *port, const struct disk_call *call)
 {
-	struct unit *unit;
+	struct sdev *sdev;
 
-	list_for_each(unit, &port->units, node)
-		if (unit->has_sg && !unit->ending && unit->declined != call->list)
-			return unit;
+	list_for_each(sdev, &port->sdevs, node)
+		if (sdev->has_sg && !sdev->ending && sdev->declined_report != call->list)
+			return sdev;
 	return NULL;
 }
 
-static void go_on(struct disks *disks, struct port *port, struct disk_call *call, bool listed)
+static void send_after_scan(struct disks *disks, struct port *port, struct disk_call *call, bool listed)
 {
 	const struct disk_address address = { .port = port->address, .lun = call->copy.lun };
-	struct unit *unit = disk_table_find(&disks->table, &address);
+	struct sdev *sdev = disk_table_find(&disks->table, &address);
 
-	if ((!unit || !unit->has_sg) && disk_call_is_report_luns(call))
-		unit = any_unit(port, call);
-	if (unit && unit->has_sg && !unit->ending)
-		channel_send(disks, unit, call);
-	else if (!unit && listed && disk_call_is_report_luns(call))
-		answer_empty(call);
+	if ((!sdev || !sdev->has_sg) && disk_call_is_report_luns(call))
+		sdev = any_sdev(port, call);
+	if (sdev && sdev->has_sg && !sdev->ending)
+		channel_send(disks, sdev, call);
+	else if (!sdev && listed && disk_call_is_report_luns(call))
+		complete_empty_list(call);
 	else
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
 }
@@ -148,12 +148,12 @@ static void free_scan(struct scan *scan)
 	free(scan);
 }
 
-static struct scan *find_scan(const struct port *port, uint64_t lun, bool whole, bool forgotten)
+static struct scan *find_scan(const struct port *port, uint64_t lun, bool all_luns, bool cancelled)
 {
 	struct scan *scan;
 
 	list_for_each(scan, &port->scans, node)
-		if (scan->lun == lun && scan->whole == whole && scan->forgotten == forgotten)
+		if (scan->lun == lun && scan->all_luns == all_luns && scan->cancelled == cancelled)
 			return scan;
 	return NULL;
 }
@@ -162,19 +162,19 @@ static struct scan *find_scan(const struct port *port, uint64_t lun, bool whole,
  * Restart the timeouts of all commands that wait for a scan of this port. Scans run one at a time,
  * so the wait does not indicate a failure as long as they make progress.
  */
-static void give_time(const struct port *port)
+static void restart_timeouts(const struct port *port)
 {
 	struct disk_call *call;
 	struct scan *scan;
 
 	list_for_each(scan, &port->scans, node)
 		list_for_each(call, &scan->waiting, node)
-			disk_call_begin_anew(call);
+			disk_call_restart_timeout(call);
 }
 
-static void on_scanned(struct crew_job *crew_job, bool ended)
+static void on_scanned(struct worker_job *worker_job, bool ended)
 {
-	cleanup(freep) struct scan_job *job = container_of(crew_job, struct scan_job, job);
+	cleanup(freep) struct scan_job *job = container_of(worker_job, struct scan_job, job);
 	cleanup(freep) struct sysfs_device *found = job->found;
 	struct scan *scan = job->scan;
 	struct list waiting;
@@ -182,10 +182,10 @@ static void on_scanned(struct crew_job *crew_job, bool ended)
 	if (ended)
 		return;
 	for (size_t i = 0; i < job->found_count; i++)
-		units_apply(job->disks, &found[i], false);
-	if (scan->forgotten && scan_is_forgotten(job->port, job->lun))
-		disks_forget(job->disks, &job->address, job->lun);
-	give_time(job->port);
+		sdev_apply(job->disks, &found[i], false);
+	if (scan->cancelled && scan_is_cancelled(job->port, job->lun))
+		disks_delete(job->disks, &job->address, job->lun);
+	restart_timeouts(job->port);
 	list_init(&waiting);
 	list_splice(&waiting, &scan->waiting);
 	free_scan(scan);
@@ -194,11 +194,11 @@ static void on_scanned(struct crew_job *crew_job, bool ended)
 
 		list_remove(&call->node);
 		call->copy.more = !list_empty(&waiting);
-		go_on(job->disks, job->port, call, job->listed);
+		send_after_scan(job->disks, job->port, call, job->listed);
 	}
 }
 
-static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t lun, bool whole)
+static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t lun, bool all_luns)
 {
 	cleanup(freep) struct scan *scan = calloc(1, sizeof(*scan));
 	struct scan_job *job = calloc(1, sizeof(*job));
@@ -208,21 +208,21 @@ static struct scan *start_scan(struct disks *disks, struct port *port, uint64_t 
 		return NULL;
 	}
 	scan->lun = lun;
-	scan->whole = whole;
+	scan->all_luns = all_luns;
 	list_init(&scan->waiting);
 	list_append(&port->scans, &scan->node);
 	*job = (struct scan_job){ .job = { .run = run_scan, .done = on_scanned },
 				  .disks = disks, .port = port, .scan = scan,
-				  .address = port->address, .lun = lun, .whole = whole,
+				  .address = port->address, .lun = lun, .all_luns = all_luns,
 				  .iscsi = port->iscsi };
-	crew_submit(disks->crew, &port->work, &job->job);
+	worker_pool_submit(disks->worker_pool, &port->work, &job->job);
 	return take(scan);
 }
 
 void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
 {
-	const bool whole = disk_call_is_report_luns(call);
-	struct unit *other = whole ? any_unit(port, call) : NULL;
+	const bool all_luns = disk_call_is_report_luns(call);
+	struct sdev *other = all_luns ? any_sdev(port, call) : NULL;
 	struct scan *scan;
 
 	if (other) {
@@ -233,9 +233,9 @@ void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
 		disk_call_refuse(call);
 		return;
 	}
-	scan = find_scan(port, call->copy.lun, whole, false);
+	scan = find_scan(port, call->copy.lun, all_luns, false);
 	if (!scan)
-		scan = start_scan(disks, port, call->copy.lun, whole);
+		scan = start_scan(disks, port, call->copy.lun, all_luns);
 	if (!scan) {
 		disk_call_refuse(call);
 		return;
@@ -243,15 +243,15 @@ void scan_for(struct disks *disks, struct port *port, struct disk_call *call)
 	list_append(&scan->waiting, &call->node);
 }
 
-void scan_forget(struct port *port, uint64_t lun)
+void scan_cancel(struct port *port, uint64_t lun)
 {
 	struct scan *scan = find_scan(port, lun, false, false);
 
 	if (scan)
-		scan->forgotten = true;
+		scan->cancelled = true;
 }
 
-bool scan_is_forgotten(const struct port *port, uint64_t lun)
+bool scan_is_cancelled(const struct port *port, uint64_t lun)
 {
 	return find_scan(port, lun, false, true) && !find_scan(port, lun, false, false);
 }
@@ -261,7 +261,7 @@ bool scan_expects(const struct port *port, uint64_t lun)
 	const struct scan *scan;
 
 	list_for_each(scan, &port->scans, node)
-		if (scan->whole || scan->lun == lun)
+		if (scan->all_luns || scan->lun == lun)
 			return true;
 	return false;
 }

@@ -42,7 +42,7 @@ static enum plane_outcome outcome_of(const struct sg_io_hdr *header)
 		return PLANE_OUTCOME_DIGEST;
 	if (header->host_status == HOST_OK || (header->host_status >= HOST_TARGET_FAILURE &&
 					       header->host_status <= HOST_MEDIUM_ERROR))
-		return PLANE_OUTCOME_ANSWERED;
+		return PLANE_OUTCOME_RESPONSE;
 	/*
 	 * This includes DID_NO_CONNECT, which a closing session also reports for commands already
 	 * sent.
@@ -57,7 +57,7 @@ void sg_command_decode(const struct sg_io_hdr *header, const uint8_t *sense,
 		header->resid < 0 ? 0 : MIN_OF((unsigned int)header->resid, header->dxfer_len);
 
 	*out = (struct plane_result){ .outcome = outcome_of(header) };
-	if (out->outcome != PLANE_OUTCOME_ANSWERED)
+	if (out->outcome != PLANE_OUTCOME_RESPONSE)
 		return;
 	out->status = header->status;
 	out->transferred = header->dxfer_len - residual;

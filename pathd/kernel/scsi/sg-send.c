@@ -17,7 +17,7 @@
 #define CHECK_WAIT_MS 2 /* kept short, because it delays the port's next command */
 
 /* Create a temporary device node, for systems without devtmpfs. */
-static int open_own_node(const char *run_dir, unsigned int sg_minor)
+static int open_temporary_node(const char *run_dir, unsigned int sg_minor)
 {
 	char path[192];
 	int fd;
@@ -51,7 +51,7 @@ int sg_open(const struct disk_address *address, unsigned int sg_minor, const cha
 	snprintf(path, sizeof(path), "/dev/sg%u", sg_minor);
 	fd = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0 && errno == ENOENT)
-		fd = open_own_node(run_dir, sg_minor);
+		fd = open_temporary_node(run_dir, sg_minor);
 	else if (fd < 0)
 		fd = -errno;
 	if (fd >= 0 && !is_device(fd, address)) {
@@ -86,12 +86,12 @@ enum disk_state sg_await_running(const struct disk_address *address, bool iscsi)
 static void finish_check(struct sg_send_job *job)
 {
 	struct disk_call *call = job->calls[0];
-	struct pollfd answer = { .fd = job->fd, .events = POLLIN };
+	struct pollfd response = { .fd = job->fd, .events = POLLIN };
 	struct sg_io_hdr header = { .interface_id = 'S' };
 
 	if (call->error != 0)
 		return;
-	if (poll(&answer, 1, CHECK_WAIT_MS) <= 0 || read(job->fd, &header, sizeof(header)) < 0)
+	if (poll(&response, 1, CHECK_WAIT_MS) <= 0 || read(job->fd, &header, sizeof(header)) < 0)
 		return;
 	call->header = header;
 	call->answered = true;
@@ -99,9 +99,9 @@ static void finish_check(struct sg_send_job *job)
 	job->fd = -1;
 }
 
-void sg_send_run(struct crew_job *crew_job)
+void sg_send_run(struct worker_job *worker_job)
 {
-	struct sg_send_job *job = container_of(crew_job, struct sg_send_job, job);
+	struct sg_send_job *job = container_of(worker_job, struct sg_send_job, job);
 	int error = 0;
 
 	if (!job->fresh)

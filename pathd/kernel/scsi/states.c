@@ -12,95 +12,95 @@
 
 #include "disks-private.h"
 
-#define LOOK_US 250000    /* our own limit: stop using an offline host within 1 s */
+#define POLL_US 250000    /* our own limit: stop using an offline host within 1 s */
 #define SWEEP_US 1000     /* delay between the batches of a sweep */
 /* Minimum batch size, because the time slice ends too early on a busy host. */
-#define SWEEP_UNITS 32
+#define SWEEP_BATCH_MIN 32
 /* Poll iSCSI ports only every 8th time, because session events cover most of their failures. */
-#define ISCSI_LOOKS 8
+#define ISCSI_POLL_DIVISOR 8
 
-static void look_at(struct disks *disks, struct unit *unit)
+static void poll_state(struct disks *disks, struct sdev *sdev)
 {
-	const struct disk_address address = unit_address(unit);
+	const struct disk_address address = sdev_address(sdev);
 	const enum disk_state state = sysfs_read_state(&address);
 
-	if (state == unit->disk.state)
+	if (state == sdev->disk.state)
 		return;
-	unit->port->sweep_again = true;
-	units_set_state(disks, unit, state);
+	sdev->port->sweep_again = true;
+	sdev_set_state(disks, sdev, state);
 }
 
 /* Return the device that was polled least recently. */
-static struct unit *next_unit(struct port *port)
+static struct sdev *next_sdev(struct port *port)
 {
-	struct unit *unit = list_first(&port->units, struct unit, node);
+	struct sdev *sdev = list_first(&port->sdevs, struct sdev, node);
 
-	list_remove(&unit->node);
-	list_append(&port->units, &unit->node);
-	return unit;
+	list_remove(&sdev->node);
+	list_append(&port->sdevs, &sdev->node);
+	return sdev;
 }
 
 /* Continue a sweep. @polled is the number of devices read in this batch; returns the new number. */
-static size_t sweep(struct disks *disks, struct port *port, size_t looked)
+static size_t sweep(struct disks *disks, struct port *port, size_t polled)
 {
 	for (; port->sweep_left > 0 &&
-	       (looked < SWEEP_UNITS || !loop_turn_over(disks->event));
-	     port->sweep_left--, looked++)
-		if (!list_empty(&port->units))
-			look_at(disks, next_unit(port));
-	return looked;
+	       (polled < SWEEP_BATCH_MIN || !time_slice_expired(disks->event));
+	     port->sweep_left--, polled++)
+		if (!list_empty(&port->sdevs))
+			poll_state(disks, next_sdev(port));
+	return polled;
 }
 
 static void sample(struct disks *disks, struct port *port)
 {
-	if (port->sweep_left > 0 || list_empty(&port->units))
+	if (port->sweep_left > 0 || list_empty(&port->sdevs))
 		return;
-	if (!port->sweep_again && (!port->iscsi || disks->looks == 0))
-		look_at(disks, next_unit(port));
+	if (!port->sweep_again && (!port->iscsi || disks->poll_count == 0))
+		poll_state(disks, next_sdev(port));
 	if (port->sweep_again)
-		port->sweep_left = port->unit_count;
+		port->sweep_left = port->sdev_count;
 	port->sweep_again = false;
 }
 
-static int on_look(sd_event_source *source, uint64_t now, void *userdata)
+static int on_poll(sd_event_source *source, uint64_t now, void *userdata)
 {
 	struct disks *disks = userdata;
-	size_t looked = 0;
-	bool sweeping = false, others = false;
+	size_t polled = 0;
+	bool sweeping = false, has_non_iscsi = false;
 	struct port *port;
 
 	list_for_each(port, &disks->table.ports, node) {
 		sweeping |= port->sweep_left > 0;
-		others |= port->ours && !port->iscsi;
+		has_non_iscsi |= port->managed && !port->iscsi;
 	}
 	if (!sweeping) {
-		disks->looks = others ? (disks->looks + 1) % ISCSI_LOOKS : 0;
+		disks->poll_count = has_non_iscsi ? (disks->poll_count + 1) % ISCSI_POLL_DIVISOR : 0;
 		list_for_each(port, &disks->table.ports, node)
 			sample(disks, port);
 	}
 	sweeping = false;
 	list_for_each(port, &disks->table.ports, node) {
-		looked = sweep(disks, port, looked);
+		polled = sweep(disks, port, polled);
 		sweeping |= port->sweep_left > 0;
 	}
-	sd_event_source_set_time_accuracy(source, sweeping ? SWEEP_US : LOOK_US / 5);
+	sd_event_source_set_time_accuracy(source, sweeping ? SWEEP_US : POLL_US / 5);
 	sd_event_source_set_time_relative(source, sweeping ? SWEEP_US :
-						  others   ? LOOK_US :
-							     LOOK_US * ISCSI_LOOKS);
+						  has_non_iscsi   ? POLL_US :
+							     POLL_US * ISCSI_POLL_DIVISOR);
 	return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
 void states_sweep(struct disks *disks, struct port *port)
 {
-	port->sweep_left = port->unit_count;
-	sd_event_source_set_time_accuracy(disks->look, SWEEP_US);
-	sd_event_source_set_time_relative(disks->look, 0);
+	port->sweep_left = port->sdev_count;
+	sd_event_source_set_time_accuracy(disks->poll_timer, SWEEP_US);
+	sd_event_source_set_time_relative(disks->poll_timer, 0);
 }
 
 int states_open(struct disks *disks, struct fault *fault)
 {
-	const int result = sd_event_add_time_relative(disks->event, &disks->look, CLOCK_MONOTONIC,
-						      LOOK_US, LOOK_US / 5, on_look, disks);
+	const int result = sd_event_add_time_relative(disks->event, &disks->poll_timer, CLOCK_MONOTONIC,
+						      POLL_US, POLL_US / 5, on_poll, disks);
 
 	if (result < 0)
 		return fault_set(fault, result, "cannot set a timer: %s", strerror(-result));
@@ -109,5 +109,5 @@ int states_open(struct disks *disks, struct fault *fault)
 
 void states_close(struct disks *disks)
 {
-	disks->look = sd_event_source_disable_unref(disks->look);
+	disks->poll_timer = sd_event_source_disable_unref(disks->poll_timer);
 }

@@ -63,11 +63,11 @@ static void device_path(const struct disk_address *address, const char *file, ch
 	snprintf(out, PATH_SIZE, "/sys/bus/scsi/devices/%s/%s", text, file);
 }
 
-bool sysfs_exists(const struct disk_address *address, const char *folder, const char *name)
+bool sysfs_exists(const struct disk_address *address, const char *directory_prefix, const char *name)
 {
 	char path[PATH_SIZE], file[64];
 
-	snprintf(file, sizeof(file), "%s%s", folder, name);
+	snprintf(file, sizeof(file), "%s%s", directory_prefix, name);
 	device_path(address, file, path);
 	return access(path, F_OK) == 0;
 }

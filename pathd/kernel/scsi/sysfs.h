@@ -49,7 +49,7 @@ uint64_t sysfs_read_size(const char *name);
 uint64_t sysfs_read_sequence(const struct disk_address *address, const char *name);
 
 /** Return true if the path @directory followed by @name exists in the device's sysfs directory. */
-bool sysfs_exists(const struct disk_address *address, const char *folder, const char *name);
+bool sysfs_exists(const struct disk_address *address, const char *directory, const char *name);
 
 /** Read the first line of the device attribute @file. Returns false if there is none. */
 bool sysfs_read_attribute(const struct disk_address *address, const char *file, char *out,

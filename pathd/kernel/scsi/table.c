@@ -57,9 +57,9 @@ bool port_equal(const struct disk_port *a, const struct disk_port *b)
 	return a->host == b->host && a->channel == b->channel && a->target == b->target;
 }
 
-struct disk_address unit_address(const struct unit *unit)
+struct disk_address sdev_address(const struct sdev *sdev)
 {
-	return (struct disk_address){ .port = unit->disk.port, .lun = unit->disk.lun };
+	return (struct disk_address){ .port = sdev->disk.port, .lun = sdev->disk.lun };
 }
 
 struct port *disk_table_find_port(const struct disk_table *table, const struct disk_port *address)
@@ -82,11 +82,11 @@ struct port *disk_table_port(struct disk_table *table, const struct disk_port *a
 	if (!port)
 		return NULL;
 	port->address = *address;
-	list_init(&port->units);
+	list_init(&port->sdevs);
 	list_init(&port->scans);
-	crew_lane_init(&port->send);
-	crew_lane_init(&port->work);
-	crew_lane_init(&port->open);
+	worker_queue_init(&port->send);
+	worker_queue_init(&port->work);
+	worker_queue_init(&port->open);
 	/* Insert at the head, because lookups for the port's devices follow soon. */
 	list_prepend(&table->ports, &port->node);
 	return port;
@@ -98,39 +98,39 @@ void disk_table_remove_port(struct port *port)
 	free(port);
 }
 
-struct unit *disk_table_find(const struct disk_table *table, const struct disk_address *address)
+struct sdev *disk_table_find(const struct disk_table *table, const struct disk_address *address)
 {
 	const struct list *bucket =
 		&table->addresses[bucket_of(key_of(&address->port, address->lun), table->buckets)];
-	struct unit *unit;
+	struct sdev *sdev;
 
-	list_for_each(unit, bucket, in_address)
-		if (unit->disk.lun == address->lun && port_equal(&unit->disk.port, &address->port))
-			return unit;
+	list_for_each(sdev, bucket, in_address)
+		if (sdev->disk.lun == address->lun && port_equal(&sdev->disk.port, &address->port))
+			return sdev;
 	return NULL;
 }
 
-struct unit *disk_table_find_device(const struct disk_table *table, dev_t device)
+struct sdev *disk_table_find_device(const struct disk_table *table, dev_t device)
 {
 	const struct list *bucket = &table->devices[bucket_of(device, table->buckets)];
-	struct unit *unit;
+	struct sdev *sdev;
 
 	if (device == 0)
 		return NULL;
-	list_for_each(unit, bucket, in_device)
-		if (unit->disk.device == device)
-			return unit;
+	list_for_each(sdev, bucket, in_device)
+		if (sdev->disk.device == device)
+			return sdev;
 	return NULL;
 }
 
-static void insert(struct disk_table *table, struct unit *unit)
+static void insert(struct disk_table *table, struct sdev *sdev)
 {
-	list_append(&table->addresses[bucket_of(key_of(&unit->disk.port, unit->disk.lun),
+	list_append(&table->addresses[bucket_of(key_of(&sdev->disk.port, sdev->disk.lun),
 						table->buckets)],
-		    &unit->in_address);
-	if (unit->disk.device != 0)
-		list_append(&table->devices[bucket_of(unit->disk.device, table->buckets)],
-			    &unit->in_device);
+		    &sdev->in_address);
+	if (sdev->disk.device != 0)
+		list_append(&table->devices[bucket_of(sdev->disk.device, table->buckets)],
+			    &sdev->in_device);
 }
 
 /* Double the number of buckets. If out of memory, keep the old ones; the chains just get longer. */
@@ -140,7 +140,7 @@ static void grow(struct disk_table *table)
 	struct list *addresses = new_buckets(count);
 	struct list *devices = new_buckets(count);
 	struct port *port;
-	struct unit *unit;
+	struct sdev *sdev;
 
 	if (!addresses || !devices) {
 		free(addresses);
@@ -148,53 +148,53 @@ static void grow(struct disk_table *table)
 		return;
 	}
 	list_for_each(port, &table->ports, node)
-		list_for_each(unit, &port->units, node) {
-			list_remove(&unit->in_address);
-			list_remove(&unit->in_device);
+		list_for_each(sdev, &port->sdevs, node) {
+			list_remove(&sdev->in_address);
+			list_remove(&sdev->in_device);
 		}
 	disk_table_close(table);
 	table->addresses = addresses;
 	table->devices = devices;
 	table->buckets = count;
 	list_for_each(port, &table->ports, node)
-		list_for_each(unit, &port->units, node)
-			insert(table, unit);
+		list_for_each(sdev, &port->sdevs, node)
+			insert(table, sdev);
 }
 
-struct unit *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun)
+struct sdev *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun)
 {
-	struct unit *unit = calloc(1, sizeof(*unit));
+	struct sdev *sdev = calloc(1, sizeof(*sdev));
 
-	if (!unit)
+	if (!sdev)
 		return NULL;
-	unit->port = port;
-	unit->disk.port = port->address;
-	unit->disk.lun = lun;
-	list_init(&unit->in_address);
-	list_init(&unit->in_device);
+	sdev->port = port;
+	sdev->disk.port = port->address;
+	sdev->disk.lun = lun;
+	list_init(&sdev->in_address);
+	list_init(&sdev->in_device);
 	if (table->count >= table->buckets)
 		grow(table);
-	insert(table, unit);
-	list_append(&port->units, &unit->node);
-	port->unit_count++;
+	insert(table, sdev);
+	list_append(&port->sdevs, &sdev->node);
+	port->sdev_count++;
 	table->count++;
-	return unit;
+	return sdev;
 }
 
-void disk_table_set_device(struct disk_table *table, struct unit *unit, dev_t device)
+void disk_table_set_device(struct disk_table *table, struct sdev *sdev, dev_t device)
 {
-	list_remove(&unit->in_device);
-	unit->disk.device = device;
+	list_remove(&sdev->in_device);
+	sdev->disk.device = device;
 	if (device != 0)
-		list_append(&table->devices[bucket_of(device, table->buckets)], &unit->in_device);
+		list_append(&table->devices[bucket_of(device, table->buckets)], &sdev->in_device);
 }
 
-void disk_table_remove(struct disk_table *table, struct unit *unit)
+void disk_table_remove(struct disk_table *table, struct sdev *sdev)
 {
-	list_remove(&unit->in_address);
-	list_remove(&unit->in_device);
-	list_remove(&unit->node);
-	unit->port->unit_count--;
+	list_remove(&sdev->in_address);
+	list_remove(&sdev->in_device);
+	list_remove(&sdev->node);
+	sdev->port->sdev_count--;
 	table->count--;
-	free(unit);
+	free(sdev);
 }

@@ -23,40 +23,40 @@ struct port {
 	struct disks *disks;
 	struct disk_port address;
 	struct list node; /* in table->ports */
-	struct list units;
-	size_t unit_count;
+	struct list sdevs;
+	size_t sdev_count;
 	bool iscsi;  /* the port of an iscsi_tcp session */
-	bool ours;   /* pathd manages it and reports its devices */
+	bool managed;   /* pathd manages it and reports its devices */
 	bool gone;   /* its SCSI host was removed */
 	uint32_t command_s; /* see disks_timeouts(); 0 keeps the kernel's default */
 	uint32_t recover_s;
-	bool target_told;  /* reported to the owner as having disks */
+	bool target_reported;  /* reported to the owner as having disks */
 	bool luns_changed; /* the luns() callback is pending */
-	struct crew_lane send; /* sg commands and test reads */
-	struct crew_lane work; /* scans, deletions, writes to sysfs */
-	struct crew_lane open; /* O_EXCL opens that detect users of a disk */
+	struct worker_queue send; /* sg commands and test reads */
+	struct worker_queue work; /* scans, deletions, writes to sysfs */
+	struct worker_queue open; /* O_EXCL opens that detect users of a disk */
 	struct list scans;     /* struct scan; scans in flight */
 	size_t sweep_left;     /* devices whose state must still be read; see states.c */
 	bool sweep_again;      /* a state has changed since the last sweep began */
 };
 
 /** A SCSI device. */
-struct unit {
+struct sdev {
 	struct disk disk; /* as reported; ->device is 0 until udev has processed it */
 	struct port *port;
-	struct list node;       /* in port->units */
+	struct list node;       /* in port->sdevs */
 	struct list in_address; /* hash chains */
 	struct list in_device;
 	bool is_disk; /* peripheral device type 0 */
 	bool has_sg;
 	unsigned int sg_minor;
 	bool ending;   /* its deletion was requested */
-	bool proving;  /* a test read is in flight on its block device */
+	bool test_read_busy;  /* a test read is in flight on its block device */
 	bool renewing; /* its requests are being reallocated; see renew.c */
-	bool renew_again; /* they must be reallocated once more afterwards */
-	bool lent;     /* it had no I/O scheduler; pathd set one while it is in a map */
-	uint32_t declined; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
-	bool claiming; /* its claim marker is not written yet; see claims.c */
+	bool realloc_again; /* they must be reallocated once more afterwards */
+	bool temp_scheduler;     /* it had no I/O scheduler; pathd set one while it is in a map */
+	uint32_t declined_report; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
+	bool claim_pending; /* its claim marker is not written yet; see claims.c */
 	bool opening;  /* an O_EXCL open is in flight; see held.c */
 	bool held;     /* the last such open found an exclusive user */
 	uint64_t held_ms; /* when that open was requested; 0 if never */
@@ -87,14 +87,14 @@ struct port *disk_table_port(struct disk_table *table, const struct disk_port *a
 /** Remove and free a port that is no longer referenced. */
 void disk_table_remove_port(struct port *port);
 
-struct unit *disk_table_find(const struct disk_table *table, const struct disk_address *address);
-struct unit *disk_table_find_device(const struct disk_table *table, dev_t device);
+struct sdev *disk_table_find(const struct disk_table *table, const struct disk_address *address);
+struct sdev *disk_table_find_device(const struct disk_table *table, dev_t device);
 /** Add a device to an existing port. Returns NULL if out of memory. */
-struct unit *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun);
+struct sdev *disk_table_add(struct disk_table *table, struct port *port, uint64_t lun);
 /** Set the block device number that is reported and indexed; 0 for none. */
-void disk_table_set_device(struct disk_table *table, struct unit *unit, dev_t device);
+void disk_table_set_device(struct disk_table *table, struct sdev *sdev, dev_t device);
 /** Remove a device from the table and free it. */
-void disk_table_remove(struct disk_table *table, struct unit *unit);
+void disk_table_remove(struct disk_table *table, struct sdev *sdev);
 
 bool port_equal(const struct disk_port *a, const struct disk_port *b);
-struct disk_address unit_address(const struct unit *unit);
+struct disk_address sdev_address(const struct sdev *sdev);

@@ -61,9 +61,9 @@ static bool stable_name(const struct port *port, const char *transport, char *ou
 		return sysfs_read_class(out, size, "fc_transport/target%" PRIu32 ":%" PRIu32 ":%" PRIu32
 				       "/port_name", port->address.host, port->address.channel,
 				       port->address.target);
-	if (strcmp(transport, "sas") != 0 || list_empty(&port->units))
+	if (strcmp(transport, "sas") != 0 || list_empty(&port->sdevs))
 		return false;
-	address = unit_address(list_first(&port->units, struct unit, node));
+	address = sdev_address(list_first(&port->sdevs, struct sdev, node));
 	return sysfs_read_attribute(&address, "sas_address", out, size);
 }
 
@@ -80,22 +80,22 @@ void target_describe(const struct port *port, struct disk_target *out)
 
 static bool has_disks(const struct port *port)
 {
-	const struct unit *unit;
+	const struct sdev *sdev;
 
-	list_for_each(unit, &port->units, node)
-		if (unit->is_disk && unit->disk.device != 0)
+	list_for_each(sdev, &port->sdevs, node)
+		if (sdev->is_disk && sdev->disk.device != 0)
 			return true;
 	return false;
 }
 
-void target_tell(struct disks *disks, struct port *port)
+void target_report(struct disks *disks, struct port *port)
 {
 	const bool has = !port->iscsi && has_disks(port);
 	struct disk_target target;
 
-	if (port->target_told == has)
+	if (port->target_reported == has)
 		return;
-	port->target_told = has;
+	port->target_reported = has;
 	if (disks->opening)
 		return;
 	target_describe(port, &target);

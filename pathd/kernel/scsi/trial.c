@@ -28,7 +28,7 @@
 #define READS_MAX 256   /* concurrent reads; the kernel reserves memory for each */
 #define ALIGNMENT 4096  /* suffices for any block size in use */
 
-struct trials {
+struct test_reads {
 	io_context_t context;
 	int fd; /* eventfd; signals completed reads */
 	sd_event_source *source;
@@ -37,9 +37,9 @@ struct trials {
 	int error;     /* why reads_max is below READS_MAX */
 };
 
-struct trial {
-	struct crew_job job;
-	struct crew_lane closing; /* a separate queue, so close() waits for no other disk */
+struct test_read {
+	struct worker_job job;
+	struct worker_queue closing; /* a separate queue, so close() waits for no other disk */
 	struct disks *disks;
 	struct disk_call *call;
 	struct disk_address address;
@@ -91,28 +91,28 @@ static bool decode_read(const struct plane_command *command, struct extent *out)
 	return true;
 }
 
-bool trial_wanted(const struct unit *unit, const struct disk_call *call)
+bool test_read_applies(const struct sdev *sdev, const struct disk_call *call)
 {
 	struct extent extent;
 
-	return call->disks->trials->context && unit->disk.device != 0 &&
+	return call->disks->test_reads->context && sdev->disk.device != 0 &&
 	       decode_read(&call->copy, &extent);
 }
 
 /* ---- worker thread ---- */
 
-static int open_block(const struct trial *trial)
+static int open_block(const struct test_read *test_read)
 {
 	const int flags = O_RDONLY | O_DIRECT | O_CLOEXEC;
 	char path[192];
 	struct stat status;
 	int fd;
 
-	snprintf(path, sizeof(path), "/dev/%s", trial->name);
+	snprintf(path, sizeof(path), "/dev/%s", test_read->name);
 	fd = open(path, flags);
 	if (fd < 0 && errno == ENOENT) {
-		snprintf(path, sizeof(path), "%s/%s", trial->run_dir, trial->name);
-		if (mknod(path, S_IFBLK | 0600, trial->device) < 0 && errno != EEXIST)
+		snprintf(path, sizeof(path), "%s/%s", test_read->run_dir, test_read->name);
+		if (mknod(path, S_IFBLK | 0600, test_read->device) < 0 && errno != EEXIST)
 			return -errno;
 		fd = open(path, flags);
 		unlink(path);
@@ -120,116 +120,116 @@ static int open_block(const struct trial *trial)
 	if (fd < 0)
 		return -errno;
 	/* Another device may have reused the name. */
-	if (fstat(fd, &status) < 0 || !S_ISBLK(status.st_mode) || status.st_rdev != trial->device) {
+	if (fstat(fd, &status) < 0 || !S_ISBLK(status.st_mode) || status.st_rdev != test_read->device) {
 		close(fd);
 		return -ENODEV;
 	}
 	return fd;
 }
 
-static void submit(struct crew_job *job)
+static void submit(struct worker_job *job)
 {
-	struct trial *trial = container_of(job, struct trial, job);
-	struct iocb *list[] = { &trial->iocb };
+	struct test_read *test_read = container_of(job, struct test_read, job);
+	struct iocb *list[] = { &test_read->iocb };
 	int result;
 
-	trial->state = sg_await_running(&trial->address, trial->iscsi);
-	if (trial->state != DISK_RUNNING) {
-		trial->error = -EHOSTDOWN;
+	test_read->state = sg_await_running(&test_read->address, test_read->iscsi);
+	if (test_read->state != DISK_RUNNING) {
+		test_read->error = -EHOSTDOWN;
 		return;
 	}
-	trial->fd = open_block(trial);
-	if (trial->fd < 0) {
-		trial->error = trial->fd;
+	test_read->fd = open_block(test_read);
+	if (test_read->fd < 0) {
+		test_read->error = test_read->fd;
 		return;
 	}
-	io_prep_pread(&trial->iocb, trial->fd, trial->buffer, trial->call->copy.data_length,
-		      (long long)trial->offset);
-	io_set_eventfd(&trial->iocb, trial->notify_fd);
-	trial->iocb.data = trial;
-	result = io_submit(trial->context, 1, list);
+	io_prep_pread(&test_read->iocb, test_read->fd, test_read->buffer, test_read->call->copy.data_length,
+		      (long long)test_read->offset);
+	io_set_eventfd(&test_read->iocb, test_read->notify_fd);
+	test_read->iocb.data = test_read;
+	result = io_submit(test_read->context, 1, list);
 	if (result != 1)
-		trial->error = result < 0 ? result : -EAGAIN;
+		test_read->error = result < 0 ? result : -EAGAIN;
 }
 
 /* ---- loop thread ---- */
 
-static void free_trial(struct trial *trial)
+static void free_test_read(struct test_read *test_read)
 {
-	if (trial->fd >= 0)
-		close(trial->fd);
-	free(trial->buffer);
-	free(trial);
+	if (test_read->fd >= 0)
+		close(test_read->fd);
+	free(test_read->buffer);
+	free(test_read);
 }
 
-static void close_block(struct crew_job *job)
+static void close_block(struct worker_job *job)
 {
-	struct trial *trial = container_of(job, struct trial, job);
+	struct test_read *test_read = container_of(job, struct test_read, job);
 
-	closep(&trial->fd);
-	trial->fd = -1;
+	closep(&test_read->fd);
+	test_read->fd = -1;
 }
 
-static void on_closed(struct crew_job *job, bool ended)
+static void on_closed(struct worker_job *job, bool ended)
 {
-	struct trial *trial = container_of(job, struct trial, job);
+	struct test_read *test_read = container_of(job, struct test_read, job);
 
 	if (ended)
-		trial->fd = -1; /* process exit closes it */
-	free_trial(trial);
+		test_read->fd = -1; /* process exit closes it */
+	free_test_read(test_read);
 }
 
 /*
  * Close the block device in a worker thread. close() needs the disk's lock, which a partition scan
  * may hold while it waits for the disk.
  */
-static void release_trial(struct disks *disks, struct trial *trial)
+static void release_test_read(struct disks *disks, struct test_read *test_read)
 {
-	if (trial->fd < 0) {
-		free_trial(trial);
+	if (test_read->fd < 0) {
+		free_test_read(test_read);
 		return;
 	}
-	trial->job.run = close_block;
-	trial->job.done = on_closed;
-	crew_lane_init(&trial->closing);
-	crew_submit(disks->crew, &trial->closing, &trial->job);
+	test_read->job.run = close_block;
+	test_read->job.done = on_closed;
+	worker_queue_init(&test_read->closing);
+	worker_pool_submit(disks->worker_pool, &test_read->closing, &test_read->job);
 }
 
-static void trial_freep(struct trial **trial)
+static void test_read_freep(struct test_read **test_read)
 {
-	if (*trial)
-		free_trial(*trial);
+	if (*test_read)
+		free_test_read(*test_read);
 }
 
-static struct unit *unit_of(const struct trial *trial)
+static struct sdev *sdev_of(const struct test_read *test_read)
 {
-	return disk_table_find(&trial->disks->table, &trial->address);
+	return disk_table_find(&test_read->disks->table, &test_read->address);
 }
 
 /* Finish a read that has completed or could not be submitted. */
-static void end_trial(struct trial *trial, long result)
+static void finish_test_read(struct test_read *test_read, long result)
 {
-	struct disks *disks = trial->disks;
-	struct disk_call *call = trial->call;
+	struct disks *disks = test_read->disks;
+	struct disk_call *call = test_read->call;
 	const uint32_t length = call->copy.data_length;
-	const enum disk_state state = trial->state;
-	struct unit *unit = unit_of(trial);
+	const enum disk_state state = test_read->state;
+	struct sdev *sdev = sdev_of(test_read);
 
-	if (unit) {
-		unit->proving = false;
-		units_set_state(disks, unit, state);
+	if (sdev) {
+		sdev->test_read_busy = false;
+		sdev_set_state(disks, sdev, state);
 	}
 	if (result == (long)length)
-		memcpy(call->copy.data, trial->buffer, length);
-	release_trial(disks, trial);
+		memcpy(call->copy.data, test_read->buffer, length);
+	release_test_read(disks, test_read);
 	if (!call->command) {
 		disk_call_free(call);
 	} else if (result == (long)length) {
-		disk_call_finish(call, &(struct plane_result){ .outcome = PLANE_OUTCOME_ANSWERED,
+		disk_call_finish(call, &(struct plane_result){ .outcome = PLANE_OUTCOME_RESPONSE,
 							       .transferred = length });
 	} else if (state != DISK_RUNNING) {
 		disk_call_end(call, PLANE_OUTCOME_NOT_SENT);
-	} else if (unit && unit->has_sg && !unit->ending) {
+	} else if (sdev && sdev->has_sg && !sdev->ending) {
 		/*
 		 * Repeat the read through sg to get its sense data. Success there does not count,
 		 * because it bypasses the block device. The exception is -EAGAIN: if the kernel
@@ -237,43 +237,43 @@ static void end_trial(struct trial *trial, long result)
 		 */
 		call->unproven = result != -EAGAIN;
 		call->stage = CALL_WAITING;
-		channel_send(disks, unit, call);
+		channel_send(disks, sdev, call);
 	} else {
 		disk_call_end(call, PLANE_OUTCOME_LOST);
 	}
 }
 
-static void on_submitted(struct crew_job *job, bool ended)
+static void on_submitted(struct worker_job *job, bool ended)
 {
-	struct trial *trial = container_of(job, struct trial, job);
+	struct test_read *test_read = container_of(job, struct test_read, job);
 
 	if (ended) {
 		/*
 		 * If the read was submitted, leak its buffer, because the kernel may still write to
 		 * it.
 		 */
-		sd_event_source_disable_unref(trial->call->deadline);
-		if (trial->error == 0)
+		sd_event_source_disable_unref(test_read->call->deadline);
+		if (test_read->error == 0)
 			return;
-		trial->call->deadline = NULL;
-		disk_call_free(trial->call);
-		free_trial(trial);
+		test_read->call->deadline = NULL;
+		disk_call_free(test_read->call);
+		free_test_read(test_read);
 		return;
 	}
-	trial->call->stage = CALL_SENT;
-	trial->submitted = true;
-	if (trial->error != 0)
-		end_trial(trial, trial->error);
-	else if (trial->ended)
-		end_trial(trial, trial->result);
+	test_read->call->stage = CALL_SENT;
+	test_read->submitted = true;
+	if (test_read->error != 0)
+		finish_test_read(test_read, test_read->error);
+	else if (test_read->ended)
+		finish_test_read(test_read, test_read->result);
 	else
-		trial->disks->trials->outstanding++;
+		test_read->disks->test_reads->outstanding++;
 }
 
-static int on_ended(sd_event_source *source, int fd, uint32_t revents, void *userdata)
+static int on_reads_completed(sd_event_source *source, int fd, uint32_t revents, void *userdata)
 {
 	struct disks *disks = userdata;
-	struct trials *trials = disks->trials;
+	struct test_reads *test_reads = disks->test_reads;
 	struct io_event events[16];
 	struct timespec none = { 0 };
 	eventfd_t ignored;
@@ -281,120 +281,120 @@ static int on_ended(sd_event_source *source, int fd, uint32_t revents, void *use
 
 	eventfd_read(fd, &ignored);
 	do {
-		count = io_getevents(trials->context, 0, ARRAY_SIZE(events), events, &none);
+		count = io_getevents(test_reads->context, 0, ARRAY_SIZE(events), events, &none);
 		for (int i = 0; i < count; i++) {
-			struct trial *trial = events[i].data;
+			struct test_read *test_read = events[i].data;
 
-			trial->ended = true;
-			trial->result = (long)events[i].res;
-			if (!trial->submitted)
+			test_read->ended = true;
+			test_read->result = (long)events[i].res;
+			if (!test_read->submitted)
 				continue; /* the read completed before the submit job did */
-			trials->outstanding--;
-			end_trial(trial, trial->result);
+			test_reads->outstanding--;
+			finish_test_read(test_read, test_read->result);
 		}
 	} while (count == (int)ARRAY_SIZE(events));
 	return 0;
 }
 
-static struct trial *new_trial(struct disks *disks, const struct unit *unit,
+static struct test_read *new_test_read(struct disks *disks, const struct sdev *sdev,
 			       struct disk_call *call)
 {
-	cleanup(trial_freep) struct trial *trial = calloc(1, sizeof(*trial));
+	cleanup(test_read_freep) struct test_read *test_read = calloc(1, sizeof(*test_read));
 	struct extent extent;
 
-	if (!trial)
+	if (!test_read)
 		return NULL;
-	trial->fd = -1;
+	test_read->fd = -1;
 	if (!decode_read(&call->copy, &extent) ||
-	    posix_memalign(&trial->buffer, ALIGNMENT, call->copy.data_length) != 0)
+	    posix_memalign(&test_read->buffer, ALIGNMENT, call->copy.data_length) != 0)
 		return NULL;
-	trial->job.run = submit;
-	trial->job.done = on_submitted;
-	trial->disks = disks;
-	trial->call = call;
-	trial->address = unit_address(unit);
-	trial->device = unit->disk.device;
-	trial->context = disks->trials->context;
-	trial->notify_fd = disks->trials->fd;
-	trial->offset = extent.offset;
-	trial->iscsi = unit->port->iscsi;
-	memcpy(trial->name, unit->disk.name, sizeof(trial->name));
-	memcpy(trial->run_dir, disks->run_dir, sizeof(trial->run_dir));
-	return take(trial);
+	test_read->job.run = submit;
+	test_read->job.done = on_submitted;
+	test_read->disks = disks;
+	test_read->call = call;
+	test_read->address = sdev_address(sdev);
+	test_read->device = sdev->disk.device;
+	test_read->context = disks->test_reads->context;
+	test_read->notify_fd = disks->test_reads->fd;
+	test_read->offset = extent.offset;
+	test_read->iscsi = sdev->port->iscsi;
+	memcpy(test_read->name, sdev->disk.name, sizeof(test_read->name));
+	memcpy(test_read->run_dir, disks->run_dir, sizeof(test_read->run_dir));
+	return take(test_read);
 }
 
-void trial_send(struct disks *disks, struct unit *unit, struct disk_call *call)
+void test_read_send(struct disks *disks, struct sdev *sdev, struct disk_call *call)
 {
-	struct trial *trial = unit->proving ? NULL : new_trial(disks, unit, call);
+	struct test_read *test_read = sdev->test_read_busy ? NULL : new_test_read(disks, sdev, call);
 
-	if (!trial) {
+	if (!test_read) {
 		disk_call_refuse(call);
 		return;
 	}
-	unit->proving = true;
+	sdev->test_read_busy = true;
 	call->stage = CALL_SENDING;
-	crew_submit(disks->crew, &unit->port->send, &trial->job);
+	worker_pool_submit(disks->worker_pool, &sdev->port->send, &test_read->job);
 }
 
 /* ---- setup ---- */
 
 /* All programs share the fs.aio-max-nr limit, and databases may have used most or all of it. */
-static void begin_reads(struct trials *trials)
+static void setup_aio(struct test_reads *test_reads)
 {
-	for (int reads = READS_MAX; reads > 0 && !trials->context; reads /= 4) {
-		const int result = io_setup(reads, &trials->context);
+	for (int reads = READS_MAX; reads > 0 && !test_reads->context; reads /= 4) {
+		const int result = io_setup(reads, &test_reads->context);
 
 		if (result < 0)
-			trials->error = result;
+			test_reads->error = result;
 		else
-			trials->reads_max = reads;
+			test_reads->reads_max = reads;
 	}
 }
 
-bool disks_lack_reads(const struct disks *disks, struct fault *fault)
+bool disks_test_reads_limited(const struct disks *disks, struct fault *fault)
 {
-	const struct trials *trials = disks->trials;
+	const struct test_reads *test_reads = disks->test_reads;
 
-	if (trials->error == 0)
+	if (test_reads->error == 0)
 		return false;
-	fault_set(fault, trials->error,
+	fault_set(fault, test_reads->error,
 		  "%d asynchronous reads at a time instead of %d (%s): more paths than that are "
 		  "tested without their block devices; raise fs.aio-max-nr, and restart pathd",
-		  trials->reads_max, READS_MAX, strerror(-trials->error));
+		  test_reads->reads_max, READS_MAX, strerror(-test_reads->error));
 	return true;
 }
 
-int trials_open(struct disks *disks, struct fault *fault)
+int test_reads_open(struct disks *disks, struct fault *fault)
 {
-	struct trials *trials = calloc(1, sizeof(*trials));
+	struct test_reads *test_reads = calloc(1, sizeof(*test_reads));
 	int result;
 
-	if (!trials)
+	if (!test_reads)
 		return fault_set(fault, -ENOMEM, "out of memory");
-	disks->trials = trials;
-	trials->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (trials->fd < 0)
+	disks->test_reads = test_reads;
+	test_reads->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (test_reads->fd < 0)
 		return fault_set(fault, -errno, "cannot make an eventfd: %s", strerror(errno));
-	begin_reads(trials);
-	result = sd_event_add_io(disks->event, &trials->source, trials->fd, EPOLLIN, on_ended, disks);
+	setup_aio(test_reads);
+	result = sd_event_add_io(disks->event, &test_reads->source, test_reads->fd, EPOLLIN, on_reads_completed, disks);
 	if (result < 0)
 		return fault_set(fault, result, "cannot watch reads: %s", strerror(-result));
 	return 0;
 }
 
-void trials_close(struct disks *disks)
+void test_reads_close(struct disks *disks)
 {
-	struct trials *trials = disks->trials;
+	struct test_reads *test_reads = disks->test_reads;
 
-	if (!trials)
+	if (!test_reads)
 		return;
-	sd_event_source_disable_unref(trials->source);
+	sd_event_source_disable_unref(test_reads->source);
 	/* io_destroy() would wait for a hung read. Skip it in that case and leak the memory. */
-	if (trials->outstanding == 0 && trials->context)
-		io_destroy(trials->context);
-	if (trials->fd >= 0)
-		close(trials->fd);
-	if (trials->outstanding == 0)
-		free(trials);
-	disks->trials = NULL;
+	if (test_reads->outstanding == 0 && test_reads->context)
+		io_destroy(test_reads->context);
+	if (test_reads->fd >= 0)
+		close(test_reads->fd);
+	if (test_reads->outstanding == 0)
+		free(test_reads);
+	disks->test_reads = NULL;
 }

@@ -15,7 +15,7 @@ struct properties {
 	const char *attention;
 	const char *major;
 	const char *minor;
-	const char *asked_for; /* SYNTH_UUID; set only in synthetic uevents */
+	const char *synth_uuid; /* SYNTH_UUID; set only in synthetic uevents */
 };
 
 static enum uevent_action parse_action(const char *word, size_t length)
@@ -41,18 +41,18 @@ static enum uevent_subject parse_subject(const struct properties *properties)
 		const char *subsystem;
 		const char *devtype;
 		enum uevent_subject subject;
-	} rows[] = {
+	} subjects[] = {
 		{ "scsi", "scsi_device", UEVENT_SCSI_DEVICE },
 		{ "scsi_host", "", UEVENT_SCSI_HOST },
 		{ "scsi_generic", "", UEVENT_SCSI_GENERIC },
 		{ "block", "disk", UEVENT_DISK },
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		if (strcmp(properties->subsystem, rows[i].subsystem) == 0 &&
-		    strcmp(properties->devtype, rows[i].devtype) == 0)
-			return rows[i].subject;
-	return UEVENT_NOT_OURS;
+	for (size_t i = 0; i < ARRAY_SIZE(subjects); i++)
+		if (strcmp(properties->subsystem, subjects[i].subsystem) == 0 &&
+		    strcmp(properties->devtype, subjects[i].devtype) == 0)
+			return subjects[i].subject;
+	return UEVENT_IRRELEVANT;
 }
 
 static void read_property(const char *property, struct properties *out)
@@ -64,7 +64,7 @@ static void read_property(const char *property, struct properties *out)
 		{ "SUBSYSTEM=", &out->subsystem }, { "DEVTYPE=", &out->devtype },
 		{ "MODALIAS=", &out->modalias },   { "SDEV_UA=", &out->attention },
 		{ "MAJOR=", &out->major },         { "MINOR=", &out->minor },
-		{ "SYNTH_UUID=", &out->asked_for },
+		{ "SYNTH_UUID=", &out->synth_uuid },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
@@ -100,7 +100,7 @@ int uevent_decode(const char *bytes, size_t length, struct uevent *out)
 	slash = strrchr(at, '/');
 	action = parse_action(bytes, (size_t)(at - bytes));
 	/* A synthetic "change" is only meant for udev, and pathd itself triggers most of them. */
-	if (action == UEVENT_CHANGE && properties.asked_for[0])
+	if (action == UEVENT_CHANGE && properties.synth_uuid[0])
 		action = UEVENT_OTHER;
 	*out = (struct uevent){
 		.action = action,

@@ -25,7 +25,7 @@ enum uevent_subject {
 	UEVENT_SCSI_HOST,
 	UEVENT_SCSI_GENERIC,
 	UEVENT_DISK, /* a whole-disk block device, not a partition */
-	UEVENT_NOT_OURS,
+	UEVENT_IRRELEVANT,
 };
 
 /** A decoded uevent. The strings point into the message; an absent property is "". */

@@ -11,15 +11,15 @@
 
 #define UDEV_WAIT_US 2000000 /* our own limit; udev is faster except in an event storm */
 
-static void tell_changed(struct disks *disks, const struct unit *unit)
+static void report_changed(struct disks *disks, const struct sdev *sdev)
 {
-	const struct disk disk = unit->disk;
+	const struct disk disk = sdev->disk;
 
 	if (!disks->opening && disk.device != 0)
 		disks->events->changed(disks->owner, &disk);
 }
 
-void disks_later(struct disks *disks)
+void disks_schedule_deferred(struct disks *disks)
 {
 	sd_event_source_set_enabled(disks->later, SD_EVENT_ONESHOT);
 }
@@ -33,10 +33,10 @@ static void note_luns(struct disks *disks, struct port *port, bool expected)
 	if (port->iscsi && expected)
 		return;
 	port->luns_changed = true;
-	disks_later(disks);
+	disks_schedule_deferred(disks);
 }
 
-void units_tell_later(struct disks *disks)
+void disks_report_lun_changes(struct disks *disks)
 {
 	struct port *port;
 	bool again;
@@ -50,7 +50,7 @@ void units_tell_later(struct disks *disks)
 			if (!port->luns_changed)
 				continue;
 			port->luns_changed = false;
-			target_tell(disks, port);
+			target_report(disks, port);
 			disks->events->luns(disks->owner, &address);
 			again = true;
 			break;
@@ -58,7 +58,7 @@ void units_tell_later(struct disks *disks)
 	} while (again);
 }
 
-struct port *units_port(struct disks *disks, const struct disk_port *address)
+struct port *disks_ensure_port(struct disks *disks, const struct disk_port *address)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
 	char driver[32];
@@ -72,130 +72,130 @@ struct port *units_port(struct disks *disks, const struct disk_port *address)
 		port->disks = disks;
 		port->gone = false;
 		port->iscsi = strcmp(driver, "iscsi_tcp") == 0;
-		port->ours = port->iscsi || disks->all_transports;
+		port->managed = port->iscsi || disks->all_transports;
 	}
-	return port->ours ? port : NULL;
+	return port->managed ? port : NULL;
 }
 
-void units_end_ports(struct disks *disks)
+void disks_free_stale_ports(struct disks *disks)
 {
 	struct port *port, *after;
 
 	list_for_each_safe(port, after, &disks->table.ports, node)
-		if (port->gone && port->unit_count == 0 && list_empty(&port->scans) &&
-		    !port->luns_changed && crew_lane_idle(disks->crew, &port->send) &&
-		    crew_lane_idle(disks->crew, &port->work) && crew_lane_idle(disks->crew, &port->open))
+		if (port->gone && port->sdev_count == 0 && list_empty(&port->scans) &&
+		    !port->luns_changed && worker_queue_is_idle(disks->worker_pool, &port->send) &&
+		    worker_queue_is_idle(disks->worker_pool, &port->work) && worker_queue_is_idle(disks->worker_pool, &port->open))
 			disk_table_remove_port(port);
 }
 
-static struct unit *add_unit(struct disks *disks, const struct disk_address *address, bool is_disk)
+static struct sdev *add_sdev(struct disks *disks, const struct disk_address *address, bool is_disk)
 {
-	struct port *port = units_port(disks, &address->port);
-	struct unit *unit = port ? disk_table_add(&disks->table, port, address->lun) : NULL;
+	struct port *port = disks_ensure_port(disks, &address->port);
+	struct sdev *sdev = port ? disk_table_add(&disks->table, port, address->lun) : NULL;
 
-	if (!unit)
+	if (!sdev)
 		return NULL;
-	unit->is_disk = is_disk;
+	sdev->is_disk = is_disk;
 	note_luns(disks, port, scan_expects(port, address->lun));
-	return unit;
+	return sdev;
 }
 
 /* Handle the removal of the device's block device. */
-static void drop_block(struct disks *disks, struct unit *unit)
+static void drop_block(struct disks *disks, struct sdev *sdev)
 {
-	const struct disk disk = unit->disk;
+	const struct disk disk = sdev->disk;
 
-	unit->settle = sd_event_source_disable_unref(unit->settle);
-	unit->block = 0;
+	sdev->settle = sd_event_source_disable_unref(sdev->settle);
+	sdev->block = 0;
 	if (disk.device == 0)
 		return;
-	disk_table_set_device(&disks->table, unit, 0);
-	unit->disk.name[0] = '\0';
-	unit->disk.size_sectors = 0;
+	disk_table_set_device(&disks->table, sdev, 0);
+	sdev->disk.name[0] = '\0';
+	sdev->disk.size_sectors = 0;
 	if (!disks->opening)
 		disks->events->removed(disks->owner, &disk);
 }
 
-void units_remove(struct disks *disks, struct unit *unit)
+void sdev_remove(struct disks *disks, struct sdev *sdev)
 {
-	struct port *port = unit->port;
-	const bool expected = unit->ending;
+	struct port *port = sdev->port;
+	const bool expected = sdev->ending;
 	struct sg_channel *channel;
 
-	claims_unit_gone(disks, unit);
-	drop_block(disks, unit);
-	channel = unit->channel; /* read it only now: the callback may have sent a command */
-	disk_table_remove(&disks->table, unit);
+	claims_sdev_removed(disks, sdev);
+	drop_block(disks, sdev);
+	channel = sdev->channel; /* read it only now: the callback may have sent a command */
+	disk_table_remove(&disks->table, sdev);
 	note_luns(disks, port, expected);
 	if (channel)
 		channel_detach(channel);
 }
 
-void units_set_state(struct disks *disks, struct unit *unit, enum disk_state state)
+void sdev_set_state(struct disks *disks, struct sdev *sdev, enum disk_state state)
 {
-	if (unit->disk.state == state)
+	if (sdev->disk.state == state)
 		return;
-	unit->disk.state = state;
-	tell_changed(disks, unit);
+	sdev->disk.state = state;
+	report_changed(disks, sdev);
 }
 
-void units_look(struct disks *disks, struct unit *unit)
+void sdev_refresh(struct disks *disks, struct sdev *sdev)
 {
-	const struct disk_address address = unit_address(unit);
+	const struct disk_address address = sdev_address(sdev);
 	const enum disk_state state = sysfs_read_state(&address);
-	uint64_t size_sectors = unit->disk.size_sectors;
-	uint64_t sequence = unit->disk.sequence;
+	uint64_t size_sectors = sdev->disk.size_sectors;
+	uint64_t sequence = sdev->disk.sequence;
 
 	/*
 	 * The disk may have been removed and added again at the same address, which changes its
 	 * diskseq.
 	 */
-	if (unit->disk.device != 0) {
-		size_sectors = sysfs_read_size(unit->disk.name);
-		sequence = sysfs_read_sequence(&address, unit->disk.name);
+	if (sdev->disk.device != 0) {
+		size_sectors = sysfs_read_size(sdev->disk.name);
+		sequence = sysfs_read_sequence(&address, sdev->disk.name);
 	}
-	if (state == unit->disk.state && size_sectors == unit->disk.size_sectors &&
-	    sequence == unit->disk.sequence)
+	if (state == sdev->disk.state && size_sectors == sdev->disk.size_sectors &&
+	    sequence == sdev->disk.sequence)
 		return;
-	unit->disk.sequence = sequence;
-	unit->disk.state = state;
-	unit->disk.size_sectors = size_sectors;
-	tell_changed(disks, unit);
+	sdev->disk.sequence = sequence;
+	sdev->disk.state = state;
+	sdev->disk.size_sectors = size_sectors;
+	report_changed(disks, sdev);
 }
 
 /* ---- block devices and waiting for udev ---- */
 
 /* Report the block device to the owner; there is no further wait for udev. */
-static void settle(struct disks *disks, struct unit *unit, const struct sysfs_device *found)
+static void publish_block(struct disks *disks, struct sdev *sdev, const struct sysfs_device *found)
 {
-	unit->settle = sd_event_source_disable_unref(unit->settle);
-	disk_table_set_device(&disks->table, unit, unit->block);
-	memcpy(unit->disk.name, unit->block_name, sizeof(unit->disk.name));
-	unit->disk.sequence = found->sequence;
-	unit->disk.state = found->state;
-	unit->disk.size_sectors = found->size_sectors;
-	actions_on_new(disks, unit);
-	tell_changed(disks, unit);
-	target_tell(disks, unit->port);
+	sdev->settle = sd_event_source_disable_unref(sdev->settle);
+	disk_table_set_device(&disks->table, sdev, sdev->block);
+	memcpy(sdev->disk.name, sdev->block_name, sizeof(sdev->disk.name));
+	sdev->disk.sequence = found->sequence;
+	sdev->disk.state = found->state;
+	sdev->disk.size_sectors = found->size_sectors;
+	actions_on_new(disks, sdev);
+	report_changed(disks, sdev);
+	target_report(disks, sdev->port);
 }
 
-static void settle_now(struct disks *disks, struct unit *unit)
+static void publish_block_now(struct disks *disks, struct sdev *sdev)
 {
-	const struct disk_address address = unit_address(unit);
+	const struct disk_address address = sdev_address(sdev);
 	const struct sysfs_device found = {
 		.state = sysfs_read_state(&address),
-		.size_sectors = sysfs_read_size(unit->block_name),
-		.sequence = sysfs_read_sequence(&address, unit->block_name),
+		.size_sectors = sysfs_read_size(sdev->block_name),
+		.sequence = sysfs_read_sequence(&address, sdev->block_name),
 	};
 
-	settle(disks, unit, &found);
+	publish_block(disks, sdev, &found);
 }
 
-static int on_udev_late(sd_event_source *source, uint64_t now, void *userdata)
+static int on_udev_timeout(sd_event_source *source, uint64_t now, void *userdata)
 {
-	struct unit *unit = userdata;
+	struct sdev *sdev = userdata;
 
-	settle_now(unit->port->disks, unit);
+	publish_block_now(sdev->port->disks, sdev);
 	return 0;
 }
 
@@ -208,70 +208,70 @@ static bool udev_knows(dev_t device)
 }
 
 /* Record the block device. Returns false if it was already recorded. */
-static bool set_block(struct disks *disks, struct unit *unit, dev_t device, const char *name)
+static bool set_block(struct disks *disks, struct sdev *sdev, dev_t device, const char *name)
 {
-	if (unit->block == device && strcmp(unit->block_name, name) == 0)
+	if (sdev->block == device && strcmp(sdev->block_name, name) == 0)
 		return false;
-	drop_block(disks, unit);
-	unit->block = device;
-	snprintf(unit->block_name, sizeof(unit->block_name), "%s", name);
+	drop_block(disks, sdev);
+	sdev->block = device;
+	snprintf(sdev->block_name, sizeof(sdev->block_name), "%s", name);
 	return true;
 }
 
 /* Start waiting for udev. Returns false if udev is not running or the timer cannot be created. */
-static bool await_udev(struct disks *disks, struct unit *unit)
+static bool await_udev(struct disks *disks, struct sdev *sdev)
 {
 	return access("/run/udev/control", F_OK) == 0 &&
-	       sd_event_add_time_relative(disks->event, &unit->settle, CLOCK_MONOTONIC,
-					  UDEV_WAIT_US, 10000, on_udev_late, unit) >= 0;
+	       sd_event_add_time_relative(disks->event, &sdev->settle, CLOCK_MONOTONIC,
+					  UDEV_WAIT_US, 10000, on_udev_timeout, sdev) >= 0;
 }
 
-void units_on_udev(struct disks *disks, const struct disk_address *address)
+void sdev_on_udev(struct disks *disks, const struct disk_address *address)
 {
-	struct unit *unit = disk_table_find(&disks->table, address);
+	struct sdev *sdev = disk_table_find(&disks->table, address);
 	struct sysfs_device found;
 
-	if (unit && unit->settle)
-		settle_now(disks, unit);
-	else if (unit && unit->block != 0)
-		units_look(disks, unit);
+	if (sdev && sdev->settle)
+		publish_block_now(disks, sdev);
+	else if (sdev && sdev->block != 0)
+		sdev_refresh(disks, sdev);
 	else if (sysfs_read_device(address, &found) == 0)
-		units_apply(disks, &found, true);
+		sdev_apply(disks, &found, true);
 }
 
-void units_apply(struct disks *disks, const struct sysfs_device *found, bool udev_done)
+void sdev_apply(struct disks *disks, const struct sysfs_device *found, bool udev_done)
 {
-	struct unit *unit = disk_table_find(&disks->table, &found->address);
+	struct sdev *sdev = disk_table_find(&disks->table, &found->address);
 
 	if (found->block != 0)
-		same_unit_add(disks, found->block);
+		same_lun_add(disks, found->block);
 	/* The device that was being deleted and the one that was found are different devices. */
-	if (unit && unit->ending) {
-		units_remove(disks, unit);
-		unit = NULL;
+	if (sdev && sdev->ending) {
+		sdev_remove(disks, sdev);
+		sdev = NULL;
 	}
-	if (!unit)
-		unit = add_unit(disks, &found->address, found->is_disk);
-	if (!unit)
+	if (!sdev)
+		sdev = add_sdev(disks, &found->address, found->is_disk);
+	if (!sdev)
 		return;
-	unit->has_sg = found->has_sg;
-	unit->sg_minor = found->sg_minor;
+	sdev->has_sg = found->has_sg;
+	sdev->sg_minor = found->sg_minor;
 	if (found->block == 0) {
-		drop_block(disks, unit);
-		units_set_state(disks, unit, found->state);
+		drop_block(disks, sdev);
+		sdev_set_state(disks, sdev, found->state);
 		return;
 	}
-	if (!set_block(disks, unit, found->block, found->name)) {
-		if (!unit->settle)
-			units_look(disks, unit);
-	} else if (udev_done || udev_knows(found->block) || !await_udev(disks, unit)) {
-		settle(disks, unit, found);
+	if (!set_block(disks, sdev, found->block, found->name)) {
+		if (!sdev->settle)
+			sdev_refresh(disks, sdev);
+	} else if (udev_done || udev_knows(found->block) || !await_udev(disks, sdev)) {
+		publish_block(disks, sdev, found);
 	}
 }
 
 /* ---- kernel uevents ---- */
 
-static void on_device_event(struct disks *disks, struct unit *unit,
+static void on_device_event(struct disks *disks, struct sdev *sdev,
 			    const struct disk_address *address, const struct uevent *uevent)
 {
 	struct disk disk;
@@ -279,18 +279,18 @@ static void on_device_event(struct disks *disks, struct unit *unit,
 
 	switch (uevent->action) {
 	case UEVENT_ADD:
-		if (!unit)
-			add_unit(disks, address, uevent->is_disk_type);
+		if (!sdev)
+			add_sdev(disks, address, uevent->is_disk_type);
 		break;
 	case UEVENT_REMOVE:
 		/* If a device exists at this address now, the event is for an earlier one. */
-		if (unit && !sysfs_exists(address, "type", ""))
-			units_remove(disks, unit);
+		if (sdev && !sysfs_exists(address, "type", ""))
+			sdev_remove(disks, sdev);
 		break;
 	case UEVENT_CHANGE:
-		if (!unit || !disk_attention_parse(uevent->attention, &asc, &ascq))
+		if (!sdev || !disk_attention_parse(uevent->attention, &asc, &ascq))
 			break;
-		disk = unit->disk;
+		disk = sdev->disk;
 		disks->events->attention(disks->owner, &disk, asc, ascq);
 		break;
 	case UEVENT_OTHER:
@@ -298,33 +298,33 @@ static void on_device_event(struct disks *disks, struct unit *unit,
 	}
 }
 
-static void on_sg_event(struct unit *unit, const struct uevent *uevent)
+static void on_sg_event(struct sdev *sdev, const struct uevent *uevent)
 {
 	if (uevent->action == UEVENT_ADD) {
-		unit->has_sg = true;
-		unit->sg_minor = minor(uevent->device);
-	} else if (uevent->action == UEVENT_REMOVE && minor(uevent->device) == unit->sg_minor) {
-		unit->has_sg = false;
+		sdev->has_sg = true;
+		sdev->sg_minor = minor(uevent->device);
+	} else if (uevent->action == UEVENT_REMOVE && minor(uevent->device) == sdev->sg_minor) {
+		sdev->has_sg = false;
 	}
 }
 
-static void on_block_event(struct disks *disks, struct unit *unit, const struct uevent *uevent)
+static void on_block_event(struct disks *disks, struct sdev *sdev, const struct uevent *uevent)
 {
 	struct disk_address address;
 
 	switch (uevent->action) {
 	case UEVENT_ADD:
-		if (set_block(disks, unit, uevent->device, uevent->name) && !await_udev(disks, unit))
-			settle_now(disks, unit);
+		if (set_block(disks, sdev, uevent->device, uevent->name) && !await_udev(disks, sdev))
+			publish_block_now(disks, sdev);
 		break;
 	case UEVENT_REMOVE:
-		address = unit_address(unit);
-		if (unit->block == uevent->device && !sysfs_exists(&address, "block/", uevent->name))
-			drop_block(disks, unit);
+		address = sdev_address(sdev);
+		if (sdev->block == uevent->device && !sysfs_exists(&address, "block/", uevent->name))
+			drop_block(disks, sdev);
 		break;
 	case UEVENT_CHANGE:
-		if (!unit->settle)
-			units_look(disks, unit);
+		if (!sdev->settle)
+			sdev_refresh(disks, sdev);
 		break;
 	case UEVENT_OTHER:
 		break;
@@ -342,54 +342,54 @@ static void on_host_gone(struct disks *disks, const char *name)
 		if (port->address.host == host)
 			port->gone = true;
 	disks->host_gone = true;
-	disks_later(disks);
+	disks_schedule_deferred(disks);
 }
 
 /* Index every disk by WWID: a disk that pathd does not manage may belong to one of its LUNs. */
-static void note_shown(struct disks *disks, const struct uevent *uevent)
+static void update_wwid_index(struct disks *disks, const struct uevent *uevent)
 {
 	if (uevent->subject != UEVENT_DISK || uevent->device == 0)
 		return;
 	switch (uevent->action) {
 	case UEVENT_ADD:
-		same_unit_add(disks, uevent->device);
+		same_lun_add(disks, uevent->device);
 		break;
 	case UEVENT_REMOVE:
-		same_unit_gone(disks, uevent->device);
+		same_lun_remove(disks, uevent->device);
 		break;
 	case UEVENT_CHANGE:
-		same_unit_renew(disks, uevent->device);
+		same_lun_refresh(disks, uevent->device);
 		break;
 	case UEVENT_OTHER:
 		break;
 	}
 }
 
-void units_on_uevent(struct disks *disks, const struct uevent *uevent)
+void sdev_on_uevent(struct disks *disks, const struct uevent *uevent)
 {
 	struct disk_address address;
-	struct unit *unit;
+	struct sdev *sdev;
 
-	note_shown(disks, uevent);
+	update_wwid_index(disks, uevent);
 	if (uevent->subject == UEVENT_SCSI_HOST && uevent->action == UEVENT_REMOVE)
 		on_host_gone(disks, uevent->name);
 	if (!disk_address_in_path(uevent->path, &address))
 		return;
-	unit = disk_table_find(&disks->table, &address);
+	sdev = disk_table_find(&disks->table, &address);
 	switch (uevent->subject) {
 	case UEVENT_SCSI_DEVICE:
-		on_device_event(disks, unit, &address, uevent);
+		on_device_event(disks, sdev, &address, uevent);
 		break;
 	case UEVENT_SCSI_GENERIC:
-		if (unit)
-			on_sg_event(unit, uevent);
+		if (sdev)
+			on_sg_event(sdev, uevent);
 		break;
 	case UEVENT_DISK:
-		if (unit)
-			on_block_event(disks, unit, uevent);
+		if (sdev)
+			on_block_event(disks, sdev, uevent);
 		break;
 	case UEVENT_SCSI_HOST:
-	case UEVENT_NOT_OURS:
+	case UEVENT_IRRELEVANT:
 		break;
 	}
 }

@@ -16,12 +16,12 @@
 
 bool disks_is_plain(const struct disks *disks, dev_t device)
 {
-	const struct unit *sdev = disk_table_find_device(&disks->table, device);
+	const struct sdev *sdev = disk_table_find_device(&disks->table, device);
 	struct disk_address address;
 
 	if (!sdev || sdev->ending)
 		return false;
-	address = unit_address(sdev);
+	address = sdev_address(sdev);
 	return sysfs_exists(&address, "block/", sdev->block_name) &&
 	       !sysfs_is_mapped(&address, sdev->block_name);
 }
@@ -34,15 +34,15 @@ static void ignore_writes(struct disk_usage *usage)
 
 void disks_ignore_writes(struct disks *disks, dev_t device)
 {
-	struct unit *sdev = disk_table_find_device(&disks->table, device);
+	struct sdev *sdev = disk_table_find_device(&disks->table, device);
 
 	if (sdev)
 		ignore_writes(&sdev->usage);
 }
 
-static bool read_counters(const struct unit *sdev, uint64_t *reads, uint64_t *writes)
+static bool read_counters(const struct sdev *sdev, uint64_t *reads, uint64_t *writes)
 {
-	const struct disk_address address = unit_address(sdev);
+	const struct disk_address address = sdev_address(sdev);
 	char file[64], text[400];
 
 	snprintf(file, sizeof(file), "block/%s/stat", sdev->block_name);
@@ -52,7 +52,7 @@ static bool read_counters(const struct unit *sdev, uint64_t *reads, uint64_t *wr
 
 bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
 {
-	struct unit *sdev = disk_table_find_device(&disks->table, device);
+	struct sdev *sdev = disk_table_find_device(&disks->table, device);
 	const uint64_t now_ms = loop_now_ms(disks->event);
 	struct disk_usage *usage;
 	uint64_t reads, writes;

@@ -17,7 +17,7 @@
 struct pool {
 	struct list jobs;
 	unsigned int pending;
-	sd_event_source *turn;
+	sd_event_source *defer;
 };
 
 static bool crashed;
@@ -33,13 +33,13 @@ static void finish_first(struct pool *pool, bool cancelled)
 
 	list_remove(&job->node);
 	job->cancelled = cancelled;
-	if (!cancelled && !(crashed && job->lane == POOL_LANE_STORE))
+	if (!cancelled && !(crashed && job->lane == POOL_QUEUE_STORE))
 		job->run(job);
 	pool->pending--;
 	job->done(job);
 }
 
-static int on_turn(sd_event_source *source, void *owner)
+static int on_defer(sd_event_source *source, void *owner)
 {
 	struct pool *pool = owner;
 
@@ -55,7 +55,7 @@ int pool_new(struct sd_event *event, unsigned int threads, bool store, struct po
 
 	assert(pool);
 	list_init(&pool->jobs);
-	sd_event_add_defer(event, &pool->turn, on_turn, pool);
+	sd_event_add_defer(event, &pool->defer, on_defer, pool);
 	*out = pool;
 	return 0;
 }
@@ -65,7 +65,7 @@ void pool_submit(struct pool *pool, struct pool_job *job)
 	list_init(&job->node);
 	list_append(&pool->jobs, &job->node);
 	pool->pending++;
-	sd_event_source_set_enabled(pool->turn, SD_EVENT_ONESHOT);
+	sd_event_source_set_enabled(pool->defer, SD_EVENT_ONESHOT);
 }
 
 unsigned int pool_pending(const struct pool *pool)
@@ -85,12 +85,12 @@ void pool_free(struct pool *pool, uint32_t wait_ms)
 		return;
 	while (!list_empty(&pool->jobs))
 		finish_first(pool, list_first(&pool->jobs, struct pool_job, node)->lane ==
-					   POOL_LANE_ANY);
-	sd_event_source_disable_unref(pool->turn);
+					   POOL_QUEUE_ANY);
+	sd_event_source_disable_unref(pool->defer);
 	free(pool);
 }
 
 /* Stub: simulated connections do not use the neighbour table of the host. */
-void neighbour_ask_anew(struct pool *pool, const union resolve_address *address, int interface)
+void neighbour_reset_incomplete(struct pool *pool, const union resolve_address *address, int interface)
 {
 }

@@ -31,7 +31,7 @@ static void fail(struct target *target, const struct task *task, uint32_t how)
 	static const struct {
 		uint8_t status, key;
 		uint16_t asc;
-	} ends[] = {
+	} errors[] = {
 		{ SCSI_BUSY, 0, 0 },
 		{ SCSI_TASK_SET_FULL, 0, 0 },
 		{ SCSI_TASK_ABORTED, 0, 0 },
@@ -42,9 +42,9 @@ static void fail(struct target *target, const struct task *task, uint32_t how)
 		{ SCSI_CHECK_CONDITION, 6, 0x3f0e },  /* reported LUNs changed */
 		{ SCSI_RESERVATION_CONFLICT, 0, 0 },
 	};
-	const size_t index = how % ARRAY_SIZE(ends);
+	const size_t index = how % ARRAY_SIZE(errors);
 
-	target_respond(target, task, ends[index].status, ends[index].key, ends[index].asc);
+	target_respond(target, task, errors[index].status, errors[index].key, errors[index].asc);
 }
 
 static void read_blocks(struct target *target, const struct task *task, uint32_t how)
@@ -76,12 +76,12 @@ static bool write_blocks(struct target *target, struct task *task, uint32_t bloc
 }
 
 /* Respond to a command other than a read or write. */
-static void describe(struct target *target, const struct task *task)
+static void respond_to_non_io(struct target *target, const struct task *task)
 {
-	uint8_t data[UNIT_ANSWER_BYTES] = { 0 };
+	uint8_t data[LUN_RESPONSE_BYTES] = { 0 };
 	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_DATA_IN, 0x81 };
-	struct unit_refusal refusal = { 0 };
-	const uint32_t length = MIN_OF(unit_answer(task->cdb, data, &refusal), task->bytes);
+	struct lun_rejection refusal = { 0 };
+	const uint32_t length = MIN_OF(lun_build_response(task->cdb, data, &refusal), task->bytes);
 
 	if (refusal.key != 0 || length == 0) {
 		target_respond(target, task, refusal.key ? SCSI_CHECK_CONDITION : SCSI_GOOD, refusal.key,
@@ -94,11 +94,11 @@ static void describe(struct target *target, const struct task *task)
 	put_be32(bhs + 16, task->itt);
 	put_be32(bhs + 20, ISCSI_TAG_NONE);
 	put_be32(bhs + 44, task->bytes - length);
-	target_say(target, task->link, bhs, data, length);
+	target_send_pdu(target, task->link, bhs, data, length);
 	task->link->stat_sn++;
 }
 
-static void go_on(struct target *target, struct task *task, uint32_t how)
+static void execute_task(struct target *target, struct task *task, uint32_t how)
 {
 	const uint32_t blocks = how >= 0x80 ? 1 + (how & 7) : TARGET_BLOCKS;
 
@@ -111,11 +111,11 @@ static void go_on(struct target *target, struct task *task, uint32_t how)
 	else if (is_write(task))
 		target_respond(target, task, SCSI_GOOD, 0, 0);
 	else
-		describe(target, task);
+		respond_to_non_io(target, task);
 	target_free_task(task);
 }
 
-void target_work(struct target *target, uint32_t which, uint32_t count, uint32_t how)
+void target_execute(struct target *target, uint32_t which, uint32_t count, uint32_t how)
 {
 	struct task *task, *after;
 
@@ -126,9 +126,9 @@ void target_work(struct target *target, uint32_t which, uint32_t count, uint32_t
 			which--;
 			continue;
 		}
-		if (!may_begin(target, task) || (target->lingers && !task->link))
+		if (!may_begin(target, task) || (target->delay_orphaned_tasks && !task->link))
 			continue;
-		go_on(target, task, how);
+		execute_task(target, task, how);
 		count--;
 	}
 }

@@ -38,11 +38,11 @@ struct target_link *target_find_link(struct target *target, uint32_t which);
 /* ---- sending PDUs; delivery is not guaranteed ---- */
 
 /** target_send_pdu - fill in the data length and the sequence numbers of @bhs, and send the PDU. */
-void target_say(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
+void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
 		uint32_t bytes);
 
 /** target_send_empty_response - send a response that contains only the task tag of the request. */
-void target_answer(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
+void target_send_empty_response(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
 		   uint32_t itt);
 
 /**
@@ -60,4 +60,4 @@ void target_send_data(struct target *target, const struct task *task, const uint
 		      uint32_t from, uint32_t to);
 
 /** target_send_r2t - request the next burst of a write. */
-void target_ask_for_data(struct target *target, struct task *task);
+void target_send_r2t(struct target *target, struct task *task);

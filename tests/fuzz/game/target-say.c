@@ -12,7 +12,7 @@
 #define SENSE_BYTES 18
 
 /* Corrupt one byte of the header, as chosen by the input. */
-static void distort(struct target *target, uint8_t *bhs)
+static void corrupt_header(struct target *target, uint8_t *bhs)
 {
 	const uint32_t at = input_byte(target->input) % ISCSI_BHS_BYTES;
 	const uint32_t how = input_byte(target->input);
@@ -23,7 +23,7 @@ static void distort(struct target *target, uint8_t *bhs)
 		bhs[at] = (uint8_t)how;
 }
 
-void target_say(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
+void target_send_pdu(struct target *target, struct target_link *link, uint8_t *bhs, const void *data,
 		uint32_t bytes)
 {
 	uint8_t pdu[ISCSI_BHS_BYTES + TARGET_BLOCKS * TARGET_BLOCK_BYTES] = { 0 };
@@ -39,20 +39,20 @@ void target_say(struct target *target, struct target_link *link, uint8_t *bhs, c
 	if (bytes > 0)
 		memcpy(pdu + ISCSI_BHS_BYTES, data, bytes);
 	if (target->hostile && input_byte(target->input) >= 0xf0)
-		distort(target, pdu);
+		corrupt_header(target, pdu);
 	/* Drop the PDU if the socket is closed or full. The initiator has to detect that. */
 	if (send(link->fd, pdu, ISCSI_BHS_BYTES + bytes + pad4(bytes), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		return;
 }
 
-void target_answer(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
+void target_send_empty_response(struct target *target, struct target_link *link, enum iscsi_opcode opcode,
 		   uint32_t itt)
 {
 	uint8_t bhs[ISCSI_BHS_BYTES] = { (uint8_t)opcode, 0x80 };
 
 	put_be32(bhs + 16, itt);
 	put_be32(bhs + 20, opcode == ISCSI_OPCODE_NOP_IN ? ISCSI_TAG_NONE : 0);
-	target_say(target, link, bhs, NULL, 0);
+	target_send_pdu(target, link, bhs, NULL, 0);
 	link->stat_sn++;
 }
 
@@ -66,7 +66,7 @@ void target_respond(struct target *target, const struct task *task, uint8_t stat
 		return;
 	put_be16(data + 14, asc);
 	put_be32(bhs + 16, task->itt);
-	target_say(target, task->link, bhs, data, status == SCSI_CHECK_CONDITION ? sizeof(data) : 0);
+	target_send_pdu(target, task->link, bhs, data, status == SCSI_CHECK_CONDITION ? sizeof(data) : 0);
 	task->link->stat_sn++;
 }
 
@@ -80,11 +80,11 @@ void target_send_data(struct target *target, const struct task *task, const uint
 	put_be32(bhs + 20, ISCSI_TAG_NONE);
 	put_be32(bhs + 36, from > 0);
 	put_be32(bhs + 40, from);
-	target_say(target, task->link, bhs, data + from, to - from);
+	target_send_pdu(target, task->link, bhs, data + from, to - from);
 	task->link->stat_sn += last;
 }
 
-void target_ask_for_data(struct target *target, struct task *task)
+void target_send_r2t(struct target *target, struct task *task)
 {
 	const uint32_t bytes = MIN_OF(task->bytes - task->asked, (uint32_t)TARGET_MAX_BURST_BYTES);
 	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_R2T, 0x80 };
@@ -95,7 +95,7 @@ void target_ask_for_data(struct target *target, struct task *task)
 	put_be32(bhs + 40, task->asked);
 	put_be32(bhs + 44, bytes);
 	task->asked += bytes;
-	target_say(target, task->link, bhs, NULL, 0);
+	target_send_pdu(target, task->link, bhs, NULL, 0);
 }
 
 void target_open_window(struct target *target)
@@ -109,11 +109,11 @@ void target_open_window(struct target *target)
 		put_be32(bhs + 16, ISCSI_TAG_NONE);
 		put_be32(bhs + 20, ISCSI_TAG_NONE);
 		if (link->logged_in)
-			target_say(target, link, bhs, NULL, 0);
+			target_send_pdu(target, link, bhs, NULL, 0);
 	}
 }
 
-void target_babble(struct target *target, uint32_t which)
+void target_send_junk(struct target *target, uint32_t which)
 {
 	static const enum iscsi_opcode opcodes[] = {
 		ISCSI_OPCODE_DATA_IN,	      ISCSI_OPCODE_SCSI_RESPONSE, ISCSI_OPCODE_R2T,
@@ -140,6 +140,6 @@ void target_babble(struct target *target, uint32_t which)
 	put_be32(bhs + 40, odd & 4 ? input_byte(target->input) * 64 : 0);
 	put_be32(bhs + 44, odd & 8 ? input_byte(target->input) * 64 : TARGET_BLOCK_BYTES);
 	memcpy(data, bhs, ISCSI_BHS_BYTES);
-	target_say(target, link, bhs, data, odd & 16 ? input_byte(target->input) % sizeof(data) : 0);
+	target_send_pdu(target, link, bhs, data, odd & 16 ? input_byte(target->input) % sizeof(data) : 0);
 	link->stat_sn += odd >> 5 & 1;
 }

@@ -12,7 +12,7 @@
 
 #include "target-internal.h"
 
-#define ANSWER_BYTES 1024 /* our limit for the text of a Login Response */
+#define LOGIN_TEXT_BYTES 1024 /* our limit for the text of a Login Response */
 
 void target_open(struct target *target, struct input *input)
 {
@@ -32,7 +32,7 @@ void target_free_task(struct task *task)
  * Close a connection. Its fully received commands stay queued and may still reach the disk. Writes
  * with missing data are discarded.
  */
-static void end_link(struct target *target, struct target_link *link)
+static void close_link(struct target *target, struct target_link *link)
 {
 	struct task *task, *after;
 
@@ -51,7 +51,7 @@ static void end_link(struct target *target, struct target_link *link)
 void target_close(struct target *target)
 {
 	while (!list_empty(&target->links))
-		end_link(target, list_first(&target->links, struct target_link, node));
+		close_link(target, list_first(&target->links, struct target_link, node));
 	while (!list_empty(&target->tasks))
 		target_free_task(list_first(&target->tasks, struct task, node));
 }
@@ -76,7 +76,7 @@ static void log_in(struct target *target, struct target_link *link, uint64_t nex
 
 	list_for_each_safe(other, after, &target->links, node)
 		if (other->logged_in && other->nexus == nexus)
-			end_link(target, other);
+			close_link(target, other);
 	link->logged_in = true;
 	link->nexus = nexus;
 }
@@ -115,14 +115,14 @@ struct target_link *target_find_link(struct target *target, uint32_t which)
 	return link;
 }
 
-void target_cut(struct target *target, uint32_t which, bool arrives)
+void target_disconnect(struct target *target, uint32_t which, bool arrives)
 {
 	struct target_link *link = target_find_link(target, which);
 
 	if (link && arrives)
 		shutdown(link->fd, SHUT_WR);
 	else if (link)
-		end_link(target, link);
+		close_link(target, link);
 }
 
 /* Check that the command is within the LUN and that its transfer length matches its block count. */
@@ -134,11 +134,11 @@ static bool fits(const struct task *task)
 	       blocks * TARGET_BLOCK_BYTES == task->bytes;
 }
 
-static uint32_t unit_of(const uint8_t *bhs)
+static uint32_t lun_of(const uint8_t *bhs)
 {
 	const uint64_t lun = get_be64(bhs + 8);
 
-	assert(lun >> 48 < TARGET_UNITS && lun << 16 == 0);
+	assert(lun >> 48 < TARGET_LUNS && lun << 16 == 0);
 	return (uint32_t)(lun >> 48);
 }
 
@@ -152,7 +152,7 @@ static void on_command(struct target *target, struct target_link *link, const ui
 	assert(task && bytes <= expected);
 	task->link = link;
 	task->itt = get_be32(bhs + 16);
-	task->unit = unit_of(bhs);
+	task->unit = lun_of(bhs);
 	task->ordered = (bhs[1] & 7) == 2;
 	memcpy(task->cdb, bhs + 32, sizeof(task->cdb));
 	task->bytes = expected;
@@ -174,7 +174,7 @@ static void on_command(struct target *target, struct target_link *link, const ui
 	if (!final) /* the rest of the first burst follows as unsolicited data */
 		task->asked = MIN_OF(expected, (uint32_t)TARGET_FIRST_BURST_BYTES);
 	else if (task->asked < expected)
-		target_ask_for_data(target, task);
+		target_send_r2t(target, task);
 }
 
 static struct task *find_task(struct target *target, const struct target_link *link, uint32_t itt)
@@ -200,27 +200,27 @@ static void on_data(struct target *target, struct target_link *link, const uint8
 	memcpy(task->data + at, data, bytes);
 	task->got += bytes;
 	if ((bhs[1] & 0x80) && task->asked < task->bytes)
-		target_ask_for_data(target, task);
+		target_send_r2t(target, task);
 }
 
-static bool is_ended(const struct task *task, const struct target_link *link, const uint8_t *bhs)
+static bool is_aborted_by(const struct task *task, const struct target_link *link, const uint8_t *bhs)
 {
 	const enum iscsi_task_function function = bhs[1] & 0x7f;
 
 	if (function == ISCSI_TASK_ABORT_TASK)
 		return task->link == link && task->itt == get_be32(bhs + 20);
-	return task->unit == unit_of(bhs) &&
+	return task->unit == lun_of(bhs) &&
 	       (task->link == link || function == ISCSI_TASK_LUN_RESET);
 }
 
-static void on_management(struct target *target, struct target_link *link, const uint8_t *bhs)
+static void on_task_management(struct target *target, struct target_link *link, const uint8_t *bhs)
 {
 	struct task *task, *after;
 
 	list_for_each_safe(task, after, &target->tasks, node)
-		if (is_ended(task, link, bhs))
+		if (is_aborted_by(task, link, bhs))
 			target_free_task(task);
-	target_answer(target, link, ISCSI_OPCODE_TASK_RESPONSE, get_be32(bhs + 16));
+	target_send_empty_response(target, link, ISCSI_OPCODE_TASK_RESPONSE, get_be32(bhs + 16));
 }
 
 /* Accept every login and stage transition, and respond with the target's fixed parameters. */
@@ -238,7 +238,7 @@ static void on_login(struct target *target, struct target_link *link, const uint
 		{ "FirstBurstLength=", "FirstBurstLength=3072" },
 	};
 	uint8_t bhs[ISCSI_BHS_BYTES] = { ISCSI_OPCODE_LOGIN_RESPONSE, request[1] & 0x8f };
-	char text[ANSWER_BYTES];
+	char text[LOGIN_TEXT_BYTES];
 	size_t length = 0;
 
 	memcpy(bhs + 8, request + 8, 6); /* ISID */
@@ -249,7 +249,7 @@ static void on_login(struct target *target, struct target_link *link, const uint
 			length += 1 + (size_t)sprintf(text + length, "%s", keys[i].answer);
 	if ((bhs[1] & 0x83) == 0x83) /* transition to full feature phase */
 		log_in(target, link, get_be64(request + 6) & 0xffffffffffff);
-	target_say(target, link, bhs, text, (uint32_t)length);
+	target_send_pdu(target, link, bhs, text, (uint32_t)length);
 	link->stat_sn++;
 }
 
@@ -271,11 +271,11 @@ static void on_pdu(struct target *target, struct target_link *link, const uint8_
 	else if (opcode == ISCSI_OPCODE_DATA_OUT)
 		on_data(target, link, bhs, data, bytes);
 	else if (opcode == ISCSI_OPCODE_TASK_REQUEST)
-		on_management(target, link, bhs);
+		on_task_management(target, link, bhs);
 	else if (opcode == ISCSI_OPCODE_LOGOUT_REQUEST)
-		target_answer(target, link, ISCSI_OPCODE_LOGOUT_RESPONSE, itt);
+		target_send_empty_response(target, link, ISCSI_OPCODE_LOGOUT_RESPONSE, itt);
 	else if (opcode == ISCSI_OPCODE_NOP_OUT && itt != ISCSI_TAG_NONE)
-		target_answer(target, link, ISCSI_OPCODE_NOP_IN, itt);
+		target_send_empty_response(target, link, ISCSI_OPCODE_NOP_IN, itt);
 	else
 		assert(opcode == ISCSI_OPCODE_NOP_OUT || target->hostile);
 }
@@ -300,7 +300,7 @@ static void parse(struct target *target, struct target_link *link)
 	memmove(link->in, link->in + at, link->in_bytes);
 }
 
-void target_hear(struct target *target, uint32_t which, size_t bytes)
+void target_receive(struct target *target, uint32_t which, size_t bytes)
 {
 	struct target_link *link = target_find_link(target, which);
 
@@ -309,7 +309,7 @@ void target_hear(struct target *target, uint32_t which, size_t bytes)
 		const ssize_t got = recv(link->fd, link->in + link->in_bytes, room, MSG_DONTWAIT);
 
 		if (got == 0) {
-			end_link(target, link);
+			close_link(target, link);
 			return;
 		}
 		if (got < 0)
@@ -321,8 +321,8 @@ void target_hear(struct target *target, uint32_t which, size_t bytes)
 }
 
 /* Iterate backwards, because a login may close other connections. */
-void target_hear_all(struct target *target)
+void target_receive_all(struct target *target)
 {
 	for (uint32_t i = count_links(target); i > 0; i--)
-		target_hear(target, i - 1, SIZE_MAX);
+		target_receive(target, i - 1, SIZE_MAX);
 }

@@ -18,7 +18,7 @@
 
 #include "input.h"
 
-#define TARGET_UNITS 2 /* numbered from 0; REPORT LUNS lists only LUN 0 */
+#define TARGET_LUNS 2 /* numbered from 0; REPORT LUNS lists only LUN 0 */
 #define TARGET_BLOCKS 32
 #define TARGET_BLOCK_BYTES 512
 #define TARGET_WINDOW 24 /* size of the command window */
@@ -45,12 +45,12 @@ struct target {
 	struct input *input;
 	bool hostile;
 	bool passes_ordered; /* newer commands may overtake an ORDERED command */
-	bool lingers;        /* do not execute the commands of closed connections yet */
+	bool delay_orphaned_tasks;        /* do not execute the commands of closed connections yet */
 	bool shut;           /* do not advance MaxCmdSN */
 	struct list links;
 	struct list tasks; /* in order of arrival */
 	uint32_t late;     /* writes executed after their connection closed */
-	uint8_t disks[TARGET_UNITS][TARGET_BLOCKS * TARGET_BLOCK_BYTES];
+	uint8_t disks[TARGET_LUNS][TARGET_BLOCKS * TARGET_BLOCK_BYTES];
 };
 
 void target_open(struct target *target, struct input *input);
@@ -69,24 +69,24 @@ void target_accept(struct target *target, int fd);
  * target_receive - receive and process up to @bytes on connection number @which, modulo the number
  * of connections.
  */
-void target_hear(struct target *target, uint32_t which, size_t bytes);
-void target_hear_all(struct target *target);
+void target_receive(struct target *target, uint32_t which, size_t bytes);
+void target_receive_all(struct target *target);
 
 /**
  * target_disconnect - break connection number @which.
  * @arrives: the target still receives the data that is in flight to it
  */
-void target_cut(struct target *target, uint32_t which, bool arrives);
+void target_disconnect(struct target *target, uint32_t which, bool arrives);
 
 /**
  * target_execute - execute up to @count queued commands, skipping the first @which.
  * @how: 0 completes each command immediately with GOOD status; other values may execute a write
  *   only in part or fail the command
  */
-void target_work(struct target *target, uint32_t which, uint32_t count, uint32_t how);
+void target_execute(struct target *target, uint32_t which, uint32_t count, uint32_t how);
 
 /** target_open_window - reopen the command window and announce it with a NOP-In on each session. */
 void target_open_window(struct target *target);
 
 /** target_send_junk - send an unsolicited PDU with fields from the input, as a malicious target. */
-void target_babble(struct target *target, uint32_t which);
+void target_send_junk(struct target *target, uint32_t which);

@@ -8,9 +8,9 @@
 
 #include "target.h"
 
-static uint32_t refuse(struct unit_refusal *refusal, uint16_t asc)
+static uint32_t reject(struct lun_rejection *refusal, uint16_t asc)
 {
-	*refusal = (struct unit_refusal){ 5, asc };
+	*refusal = (struct lun_rejection){ 5, asc };
 	return 0;
 }
 
@@ -23,7 +23,7 @@ static uint32_t inquiry(uint8_t *data)
 	return 36;
 }
 
-static uint32_t vital_page(uint8_t page, uint8_t *data, struct unit_refusal *refusal)
+static uint32_t vpd_page(uint8_t page, uint8_t *data, struct lun_rejection *refusal)
 {
 	data[1] = page;
 	switch (page) {
@@ -45,12 +45,12 @@ static uint32_t vital_page(uint8_t page, uint8_t *data, struct unit_refusal *ref
 		data[23] = 1;
 		return 24;
 	default:
-		return refuse(refusal, 0x2400); /* invalid field in CDB */
+		return reject(refusal, 0x2400); /* invalid field in CDB */
 	}
 }
 
-uint32_t unit_answer(const uint8_t *cdb, uint8_t data[UNIT_ANSWER_BYTES],
-		     struct unit_refusal *refusal)
+uint32_t lun_build_response(const uint8_t *cdb, uint8_t data[LUN_RESPONSE_BYTES],
+		     struct lun_rejection *refusal)
 {
 	switch (cdb[0]) {
 	case SCSI_TEST_UNIT_READY:
@@ -58,7 +58,7 @@ uint32_t unit_answer(const uint8_t *cdb, uint8_t data[UNIT_ANSWER_BYTES],
 	case SCSI_SYNCHRONIZE_CACHE_16:
 		return 0;
 	case SCSI_INQUIRY:
-		return cdb[1] & 1 ? vital_page(cdb[2], data, refusal) : inquiry(data);
+		return cdb[1] & 1 ? vpd_page(cdb[2], data, refusal) : inquiry(data);
 	case SCSI_REPORT_LUNS:
 		put_be32(data, 8);
 		return 16;
@@ -70,6 +70,6 @@ uint32_t unit_answer(const uint8_t *cdb, uint8_t data[UNIT_ANSWER_BYTES],
 		data[0] = 3;
 		return 4;
 	default:
-		return refuse(refusal, 0x2000); /* invalid command operation code */
+		return reject(refusal, 0x2000); /* invalid command operation code */
 	}
 }

@@ -7,9 +7,9 @@
 
 #include <stdint.h>
 
-#define UNIT_ANSWER_BYTES 64
+#define LUN_RESPONSE_BYTES 64
 
-struct unit_refusal {
+struct lun_rejection {
 	uint8_t key; /* sense key; 0: the command succeeded */
 	uint16_t asc; /* additional sense code and qualifier */
 };
@@ -20,5 +20,5 @@ struct unit_refusal {
  *
  * Returns the length of the response in @data.
  */
-uint32_t unit_answer(const uint8_t *cdb, uint8_t data[UNIT_ANSWER_BYTES],
-		     struct unit_refusal *refusal);
+uint32_t lun_build_response(const uint8_t *cdb, uint8_t data[LUN_RESPONSE_BYTES],
+		     struct lun_rejection *refusal);

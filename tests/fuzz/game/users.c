@@ -35,7 +35,7 @@ static bool changes_data(const struct user_request *request)
 	return request->type == TYPE_WRITE || request->type == TYPE_ZEROES;
 }
 
-static void end_request(struct users *users, struct user_request *request)
+static void complete_request(struct users *users, struct user_request *request)
 {
 	request->open = false;
 	if (changes_data(request))
@@ -43,7 +43,7 @@ static void end_request(struct users *users, struct user_request *request)
 			users->blocks[request->lba + i].written = false;
 }
 
-static void leave(struct users *users, struct user *user)
+static void disconnect(struct users *users, struct user *user)
 {
 	if (user->fd >= 0)
 		close(user->fd);
@@ -52,21 +52,21 @@ static void leave(struct users *users, struct user *user)
 	user->in_bytes = 0;
 	for (size_t i = 0; i < USER_REQUESTS; i++)
 		if (user->requests[i].open)
-			end_request(users, &user->requests[i]);
+			complete_request(users, &user->requests[i]);
 }
 
-void user_leave(struct users *users, uint32_t which)
+void user_disconnect(struct users *users, uint32_t which)
 {
-	leave(users, &users->all[which % USERS]);
+	disconnect(users, &users->all[which % USERS]);
 }
 
 void users_close(struct users *users)
 {
 	for (uint32_t i = 0; i < USERS; i++)
-		user_leave(users, i);
+		user_disconnect(users, i);
 }
 
-static void dial(struct users *users, struct user *user)
+static void connect_user(struct users *users, struct user *user)
 {
 	static const char request[] = "\0\0\0\3IHAVEOPT\0\0\0\1\0\0\0\0";
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -76,7 +76,7 @@ static void dial(struct users *users, struct user *user)
 	assert(user->fd >= 0);
 	if (connect(user->fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
 	    send(user->fd, request, sizeof(request) - 1, MSG_NOSIGNAL) < 0)
-		leave(users, user);
+		disconnect(users, user);
 }
 
 /* ---- requests ---- */
@@ -140,10 +140,10 @@ static void send_request(struct users *users, struct user *user, struct user_req
 	if (changes_data(request))
 		bytes += fill_write(users, request, out + REQUEST_BYTES);
 	if (send(user->fd, out, bytes, MSG_NOSIGNAL | MSG_DONTWAIT) != (ssize_t)bytes)
-		leave(users, user);
+		disconnect(users, user);
 }
 
-static void ask(struct users *users, struct user *user, struct input *input)
+static void submit_request(struct users *users, struct user *user, struct input *input)
 {
 	const uint32_t what = input_byte(input), where = input_byte(input);
 	struct user_request *request = find_request(user, false, 0);
@@ -169,14 +169,14 @@ static void ask(struct users *users, struct user *user, struct input *input)
 	send_request(users, user, request, (what & 15) == 15);
 }
 
-void user_act(struct users *users, uint32_t which, struct input *input)
+void user_step(struct users *users, uint32_t which, struct input *input)
 {
 	struct user *user = &users->all[which % USERS];
 
 	if (user->fd < 0)
-		dial(users, user);
+		connect_user(users, user);
 	else if (user->connected)
-		ask(users, user, input);
+		submit_request(users, user, input);
 }
 
 /* ---- replies ---- */
@@ -207,7 +207,7 @@ static void check_block(struct users *users, uint32_t number, uint32_t oldest, c
 		block->oldest = MAX_OF(block->oldest, version);
 }
 
-static void on_good(struct users *users, const struct user_request *request, const uint8_t *data)
+static void on_success(struct users *users, const struct user_request *request, const uint8_t *data)
 {
 	for (uint32_t i = 0; i < request->blocks; i++) {
 		struct user_block *block = &users->blocks[request->lba + i];
@@ -222,7 +222,7 @@ static void on_good(struct users *users, const struct user_request *request, con
 }
 
 /* Process one reply. Returns its length, or 0 if it is still incomplete. */
-static size_t take_reply(struct users *users, struct user *user, const uint8_t *reply, size_t bytes)
+static size_t parse_reply(struct users *users, struct user *user, const uint8_t *reply, size_t bytes)
 {
 	const uint32_t error = get_be32(reply + 4);
 	struct user_request *request = find_request(user, true, get_be64(reply + 8));
@@ -235,13 +235,13 @@ static size_t take_reply(struct users *users, struct user *user, const uint8_t *
 	if (bytes < all)
 		return 0;
 	if (error == 0)
-		on_good(users, request, reply + REPLY_BYTES);
+		on_success(users, request, reply + REPLY_BYTES);
 	users->errors += error != 0;
-	end_request(users, request);
+	complete_request(users, request);
 	return all;
 }
 
-static void take_replies(struct users *users, struct user *user)
+static void parse_replies(struct users *users, struct user *user)
 {
 	size_t at = 0, used = 1;
 
@@ -250,14 +250,14 @@ static void take_replies(struct users *users, struct user *user)
 		at = GREETING_BYTES;
 	}
 	while (user->connected && user->in_bytes - at >= REPLY_BYTES && used > 0) {
-		used = take_reply(users, user, user->in + at, user->in_bytes - at);
+		used = parse_reply(users, user, user->in + at, user->in_bytes - at);
 		at += used;
 	}
 	user->in_bytes -= at;
 	memmove(user->in, user->in + at, user->in_bytes);
 }
 
-static void hear(struct users *users, struct user *user)
+static void receive_replies(struct users *users, struct user *user)
 {
 	while (user->fd >= 0) {
 		const ssize_t got = recv(user->fd, user->in + user->in_bytes,
@@ -266,21 +266,21 @@ static void hear(struct users *users, struct user *user)
 		if (got < 0 && errno == EAGAIN)
 			break;
 		if (got <= 0) {
-			leave(users, user);
+			disconnect(users, user);
 			break;
 		}
 		user->in_bytes += (size_t)got;
-		take_replies(users, user);
+		parse_replies(users, user);
 	}
 }
 
-void users_hear(struct users *users)
+void users_receive(struct users *users)
 {
 	for (size_t i = 0; i < USERS; i++)
-		hear(users, &users->all[i]);
+		receive_replies(users, &users->all[i]);
 }
 
-uint32_t users_wait(const struct users *users)
+uint32_t users_outstanding(const struct users *users)
 {
 	uint32_t count = 0;
 

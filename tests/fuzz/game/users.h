@@ -58,15 +58,15 @@ void users_close(struct users *users);
  * user_step - connect client @which if it is disconnected, or send a request chosen by @input if
  * its handshake is complete.
  */
-void user_act(struct users *users, uint32_t which, struct input *input);
+void user_step(struct users *users, uint32_t which, struct input *input);
 
 /** users_receive - process all available replies. Aborts if a reply violates an invariant. */
-void users_hear(struct users *users);
+void users_receive(struct users *users);
 
-void user_leave(struct users *users, uint32_t which);
+void user_disconnect(struct users *users, uint32_t which);
 
 /** users_outstanding - return the number of requests that have no reply yet. */
-uint32_t users_wait(const struct users *users);
+uint32_t users_outstanding(const struct users *users);
 
 /**
  * users_check_disk - abort if a block of @disk is older than its last acknowledged or read version.

@@ -29,42 +29,42 @@ static struct {
 	void *(*run)(void *argument); /* thread function; NULL: no thread exists */
 	void *argument;
 	jmp_buf out_of_wait;
-} world;
+} virtual_state;
 
 void virtual_begin(void)
 {
-	world.on = true;
-	world.now_ns = BEGIN_NS;
-	world.wake_ns = UINT64_MAX;
-	world.random = 0;
-	world.run = NULL;
+	virtual_state.on = true;
+	virtual_state.now_ns = BEGIN_NS;
+	virtual_state.wake_ns = UINT64_MAX;
+	virtual_state.random = 0;
+	virtual_state.run = NULL;
 }
 
 void virtual_end(void)
 {
-	assert(!world.run);
-	world.on = false;
+	assert(!virtual_state.run);
+	virtual_state.on = false;
 }
 
 uint64_t virtual_now_ms(void)
 {
-	return world.now_ns / NS_PER_MS;
+	return virtual_state.now_ns / NS_PER_MS;
 }
 
-void virtual_pass_us(uint64_t us)
+void virtual_advance_us(uint64_t us)
 {
-	world.now_ns += us * 1000;
+	virtual_state.now_ns += us * 1000;
 }
 
-void virtual_pass_to_timer(struct sd_event *event, uint64_t most_ms)
+void virtual_advance_to_timer(struct sd_event *event, uint64_t most_ms)
 {
-	const uint64_t last_ns = world.now_ns + most_ms * NS_PER_MS;
+	const uint64_t last_ns = virtual_state.now_ns + most_ms * NS_PER_MS;
 	const uint64_t next_us = loop_next_us(event);
-	uint64_t next_ns = MIN_OF(world.wake_ns, last_ns);
+	uint64_t next_ns = MIN_OF(virtual_state.wake_ns, last_ns);
 
 	if (next_us < next_ns / 1000)
 		next_ns = next_us * 1000;
-	world.now_ns = MAX_OF(world.now_ns, next_ns);
+	virtual_state.now_ns = MAX_OF(virtual_state.now_ns, next_ns);
 }
 
 /*
@@ -73,13 +73,13 @@ void virtual_pass_to_timer(struct sd_event *event, uint64_t most_ms)
  */
 void virtual_run_thread(void)
 {
-	if (!world.run)
+	if (!virtual_state.run)
 		return;
-	world.waits = 0;
-	if (setjmp(world.out_of_wait) != 0)
+	virtual_state.waits = 0;
+	if (setjmp(virtual_state.out_of_wait) != 0)
 		return;
-	world.run(world.argument);
-	world.run = NULL;
+	virtual_state.run(virtual_state.argument);
+	virtual_state.run = NULL;
 }
 
 /* ---- functions that the linker substitutes (--wrap) ---- */
@@ -88,10 +88,10 @@ int __real_clock_gettime(clockid_t clock, struct timespec *at);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *at);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *at)
 {
-	if (!world.on || clock != CLOCK_MONOTONIC)
+	if (!virtual_state.on || clock != CLOCK_MONOTONIC)
 		return __real_clock_gettime(clock, at);
-	*at = (struct timespec){ (time_t)(world.now_ns / 1000000000),
-				 (long)(world.now_ns % 1000000000) };
+	*at = (struct timespec){ (time_t)(virtual_state.now_ns / 1000000000),
+				 (long)(virtual_state.now_ns % 1000000000) };
 	return 0;
 }
 
@@ -99,22 +99,22 @@ static int wait_until(int fd, struct epoll_event *events, int max, uint64_t wake
 {
 	const int count = epoll_wait(fd, events, max, 0);
 
-	if (count != 0 || wake_ns <= world.now_ns)
+	if (count != 0 || wake_ns <= virtual_state.now_ns)
 		return count;
-	world.wake_ns = wake_ns;
-	longjmp(world.out_of_wait, 1);
+	virtual_state.wake_ns = wake_ns;
+	longjmp(virtual_state.out_of_wait, 1);
 }
 
 int __real_epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms);
 int __wrap_epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms);
 int __wrap_epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms)
 {
-	assert(!world.on || ++world.waits < WAITS_MAX);
-	if (!world.on || timeout_ms == 0)
+	assert(!virtual_state.on || ++virtual_state.waits < WAITS_MAX);
+	if (!virtual_state.on || timeout_ms == 0)
 		return __real_epoll_wait(fd, events, max, timeout_ms);
 	return wait_until(fd, events, max,
 			  timeout_ms < 0 ? UINT64_MAX :
-					   world.now_ns + (uint64_t)timeout_ms * NS_PER_MS);
+					   virtual_state.now_ns + (uint64_t)timeout_ms * NS_PER_MS);
 }
 
 int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struct timespec *timeout,
@@ -123,7 +123,7 @@ int __wrap_epoll_pwait2(int fd, struct epoll_event *events, int max, const struc
 			const sigset_t *mask)
 {
 	return wait_until(fd, events, max,
-			  world.now_ns + (uint64_t)timeout->tv_sec * 1000000000 +
+			  virtual_state.now_ns + (uint64_t)timeout->tv_sec * 1000000000 +
 				  (uint64_t)timeout->tv_nsec);
 }
 
@@ -140,11 +140,11 @@ ssize_t __real_getrandom(void *bytes, size_t length, unsigned int flags);
 ssize_t __wrap_getrandom(void *bytes, size_t length, unsigned int flags);
 ssize_t __wrap_getrandom(void *bytes, size_t length, unsigned int flags)
 {
-	if (!world.on)
+	if (!virtual_state.on)
 		return __real_getrandom(bytes, length, flags);
 	for (size_t i = 0; i < length; i++) {
-		world.random = world.random * 6364136223846793005 + 1442695040888963407;
-		((uint8_t *)bytes)[i] = (uint8_t)(world.random >> 56);
+		virtual_state.random = virtual_state.random * 6364136223846793005 + 1442695040888963407;
+		((uint8_t *)bytes)[i] = (uint8_t)(virtual_state.random >> 56);
 	}
 	return (ssize_t)length;
 }
@@ -156,11 +156,11 @@ int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
 			  void *(*run)(void *argument), void *argument)
 {
-	if (!world.on)
+	if (!virtual_state.on)
 		return __real_pthread_create(thread, attributes, run, argument);
-	assert(!world.run);
-	world.run = run;
-	world.argument = argument;
+	assert(!virtual_state.run);
+	virtual_state.run = run;
+	virtual_state.argument = argument;
 	*thread = pthread_self();
 	return 0;
 }
@@ -169,10 +169,10 @@ int __real_pthread_join(pthread_t thread, void **result);
 int __wrap_pthread_join(pthread_t thread, void **result);
 int __wrap_pthread_join(pthread_t thread, void **result)
 {
-	if (!world.on)
+	if (!virtual_state.on)
 		return __real_pthread_join(thread, result);
 	virtual_run_thread();
-	assert(!world.run); /* the thread must have been asked to stop */
+	assert(!virtual_state.run); /* the thread must have been asked to stop */
 	return 0;
 }
 

@@ -23,10 +23,10 @@ void virtual_begin(void);
 void virtual_end(void);
 
 uint64_t virtual_now_ms(void);
-void virtual_pass_us(uint64_t us);
+void virtual_advance_us(uint64_t us);
 
 /** virtual_advance_to_timer - advance the clock to the next timer, but by at most @most_ms. */
-void virtual_pass_to_timer(struct sd_event *event, uint64_t most_ms);
+void virtual_advance_to_timer(struct sd_event *event, uint64_t most_ms);
 
 /** virtual_run_thread - run the I/O thread until it would block. */
 void virtual_run_thread(void);

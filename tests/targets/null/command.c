@@ -22,7 +22,7 @@ static uint8_t residual(uint8_t *bhs, uint32_t moved, uint32_t expected)
 
 /** send_status - queue a SCSI Response, with sense data if the status is CHECK CONDITION. */
 void send_status(struct target *target, struct connection *connection, const uint8_t *request,
-		 const struct scsi_answer *result, uint32_t moved, uint32_t exp_data_sn)
+		 const struct scsi_reply *result, uint32_t moved, uint32_t exp_data_sn)
 {
 	uint8_t *bhs = answer(target, connection, SCSI_RESPONSE, request);
 	uint8_t sense[20] = { 0, 18 };
@@ -39,7 +39,7 @@ void send_status(struct target *target, struct connection *connection, const uin
 }
 
 /* Return the data for a read. It is valid at least until the connection's output is flushed. */
-static const uint8_t *source(struct target *target, const struct unit *unit, uint64_t offset,
+static const uint8_t *read_source(struct target *target, const struct unit *unit, uint64_t offset,
 			     uint32_t bytes, bool *stable)
 {
 	uint8_t *made;
@@ -85,16 +85,16 @@ static void send_data_in(struct target *target, struct connection *connection,
 		if (at + part == moved) {
 			bhs[AT_FLAGS] = (uint8_t)(FLAG_FINAL | 0x01 |
 				residual(bhs, transfer, get32(request + 20)));
-			answer_sequence(target, connection, bhs, true);
+			set_sequence_numbers(target, connection, bhs, true);
 		} else {
 			if (burst == parameters->max_burst) {
 				bhs[AT_FLAGS] = FLAG_FINAL;
 				burst = 0;
 			}
-			answer_sequence(target, connection, bhs, false);
+			set_sequence_numbers(target, connection, bhs, false);
 			put32(bhs + AT_STAT_SN, 0);
 		}
-		data = unit ? source(target, unit, offset + at, part, &stable) : ready + at;
+		data = unit ? read_source(target, unit, offset + at, part, &stable) : ready + at;
 		output_data(target, connection, bhs, data, part, stable);
 	}
 }
@@ -116,13 +116,13 @@ static void on_scsi_command(struct target *target, struct connection *connection
 	const uint64_t lun = get64(bhs + AT_LUN);
 	const uint8_t *cdb = bhs + AT_CDB;
 	const uint32_t expected = bhs[AT_FLAGS] & FLAG_READ ? get32(bhs + 20) : 0;
-	struct scsi_answer result = { 0 };
+	struct scsi_reply result = { 0 };
 	struct scsi_extent extent;
 
 	target->counters.commands++;
 	if (connection->arrival.has_task)
 		return write_on_command_data(target, connection);
-	if (!scsi_admit(target, connection, lun, cdb, &result)) {
+	if (!scsi_precheck(target, connection, lun, cdb, &result)) {
 		clear_attention(connection, lun);
 		return send_status(target, connection, bhs, &result, 0, 0);
 	}
@@ -135,7 +135,7 @@ static void on_scsi_command(struct target *target, struct connection *connection
 			return;
 		if (moved)
 			return send_data_in(target, connection, bhs,
-					    scsi_unit(target, connection, lun),
+					    scsi_find_lun(target, connection, lun),
 					    extent.block * target->options.block_bytes, NULL,
 					    moved, transfer);
 		return send_status(target, connection, bhs, &result, transfer, 0);

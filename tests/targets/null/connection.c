@@ -92,7 +92,7 @@ void connection_close(struct target *target, struct connection *connection)
  * set_sequence_numbers - fill in StatSN, ExpCmdSN and MaxCmdSN of a response.
  * @takes_stat_sn: the response consumes a StatSN
  */
-void answer_sequence(struct target *target, struct connection *connection, uint8_t *bhs,
+void set_sequence_numbers(struct target *target, struct connection *connection, uint8_t *bhs,
 		     bool takes_stat_sn)
 {
 	put32(bhs + AT_STAT_SN, connection->stat_sn);
@@ -113,7 +113,7 @@ uint8_t *answer(struct target *target, struct connection *connection, enum opcod
 	bhs[0] = (uint8_t)opcode;
 	bhs[AT_FLAGS] = FLAG_FINAL;
 	memcpy(bhs + AT_ITT, request + AT_ITT, 4);
-	answer_sequence(target, connection, bhs, true);
+	set_sequence_numbers(target, connection, bhs, true);
 	return bhs;
 }
 
@@ -145,7 +145,7 @@ static void header_complete(struct target *target, struct connection *connection
 	pdu_begin(target, connection);
 }
 
-static size_t take_header(struct target *target, struct connection *connection,
+static size_t consume_header(struct target *target, struct connection *connection,
 			  const uint8_t *bytes, size_t count)
 {
 	struct arrival *arrival = &connection->arrival;
@@ -174,7 +174,7 @@ static size_t take_header(struct target *target, struct connection *connection,
 	}
 }
 
-static size_t take_data(struct connection *connection, const uint8_t *bytes, size_t count)
+static size_t consume_data(struct connection *connection, const uint8_t *bytes, size_t count)
 {
 	struct arrival *arrival = &connection->arrival;
 	const uint32_t with_padding = padded(arrival->data_bytes);
@@ -231,8 +231,8 @@ static void consume(struct target *target, struct connection *connection, const 
 		}
 		if (!count)
 			break;
-		taken = arrival->active ? take_data(connection, bytes, count)
-					: take_header(target, connection, bytes, count);
+		taken = arrival->active ? consume_data(connection, bytes, count)
+					: consume_header(target, connection, bytes, count);
 		bytes += taken;
 		count -= taken;
 	}

@@ -13,10 +13,10 @@ enum login_status {
 	LOGIN_MISSING_PARAMETER = 0x0207, LOGIN_NO_SUCH_SESSION = 0x020a,
 };
 
-static void say(struct text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void append_key(struct text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Append one NUL-terminated key=value pair to the response text. */
-static void say(struct text *text, const char *format, ...)
+static void append_key(struct text *text, const char *format, ...)
 {
 	char line[512];
 	va_list arguments;
@@ -52,7 +52,7 @@ static bool listed(const char *list, const char *word)
 	return false;
 }
 
-static bool digest(struct text *text, const char *key, const char *offer, enum digest_mode mode)
+static bool negotiate_digest(struct text *text, const char *key, const char *offer, enum digest_mode mode)
 {
 	const bool crc = listed(offer, "CRC32C");
 	const bool none = listed(offer, "None");
@@ -63,33 +63,33 @@ static bool digest(struct text *text, const char *key, const char *offer, enum d
 			 (mode == DIGEST_REQUIRE || !none || !strncmp(offer, "CRC32C", 6));
 
 	if (use)
-		say(text, "%s=CRC32C", key);
+		append_key(text, "%s=CRC32C", key);
 	else if (none && mode != DIGEST_REQUIRE)
-		say(text, "%s=None", key);
+		append_key(text, "%s=None", key);
 	else
-		say(text, "%s=Reject", key);
+		append_key(text, "%s=Reject", key);
 	return use;
 }
 
-static uint32_t smaller(struct text *text, const char *key, const char *offer, uint32_t ours)
+static uint32_t negotiate_minimum(struct text *text, const char *key, const char *offer, uint32_t ours)
 {
 	const uint32_t theirs = (uint32_t)strtoul(offer, NULL, 0);
 	const uint32_t result = theirs < ours ? theirs : ours;
 
-	say(text, "%s=%u", key, result);
+	append_key(text, "%s=%u", key, result);
 	return result;
 }
 
-static bool both(struct text *text, const char *key, bool result)
+static bool respond_boolean(struct text *text, const char *key, bool result)
 {
-	say(text, "%s=%s", key, result ? "Yes" : "No");
+	append_key(text, "%s=%s", key, result ? "Yes" : "No");
 	return result;
 }
 
 /*
  * These keys are declarations, which need no response. identify_session() reads those that matter.
  */
-static bool needs_no_answer(const char *key)
+static bool is_declaration(const char *key)
 {
 	static const char *const declared[] = { "InitiatorName", "InitiatorAlias", "TargetName",
 						"SessionType" };
@@ -100,48 +100,48 @@ static bool needs_no_answer(const char *key)
 	return false;
 }
 
-static void answer_key(const struct options *options, struct connection *connection,
+static void negotiate_key(const struct options *options, struct connection *connection,
 		       const char *key, const char *value)
 {
 	struct text *text = &connection->text;
 	struct parameters *parameters = &connection->parameters;
 	const bool yes = !strcmp(value, "Yes");
 
-	if (needs_no_answer(key))
+	if (is_declaration(key))
 		return;
 	if (!strcmp(key, "AuthMethod"))
-		say(text, "AuthMethod=%s", listed(value, "None") ? "None" : "Reject");
+		append_key(text, "AuthMethod=%s", listed(value, "None") ? "None" : "Reject");
 	else if (!strcmp(key, "HeaderDigest"))
-		parameters->header_digest = digest(text, key, value, options->header_digest);
+		parameters->header_digest = negotiate_digest(text, key, value, options->header_digest);
 	else if (!strcmp(key, "DataDigest"))
-		parameters->data_digest = digest(text, key, value, options->data_digest);
+		parameters->data_digest = negotiate_digest(text, key, value, options->data_digest);
 	else if (!strcmp(key, "MaxRecvDataSegmentLength"))
 		parameters->initiator_max_recv = (uint32_t)strtoul(value, NULL, 0);
 	else if (!strcmp(key, "MaxBurstLength"))
-		parameters->max_burst = smaller(text, key, value, options->max_burst);
+		parameters->max_burst = negotiate_minimum(text, key, value, options->max_burst);
 	else if (!strcmp(key, "FirstBurstLength"))
-		parameters->first_burst = smaller(text, key, value, options->first_burst);
+		parameters->first_burst = negotiate_minimum(text, key, value, options->first_burst);
 	else if (!strcmp(key, "MaxOutstandingR2T"))
-		parameters->max_r2t = smaller(text, key, value, options->max_r2t);
+		parameters->max_r2t = negotiate_minimum(text, key, value, options->max_r2t);
 	else if (!strcmp(key, "MaxConnections") || !strcmp(key, "ErrorRecoveryLevel"))
-		smaller(text, key, value, key[0] == 'M');
+		negotiate_minimum(text, key, value, key[0] == 'M');
 	else if (!strcmp(key, "InitialR2T"))
-		parameters->initial_r2t = both(text, key, yes || options->initial_r2t);
+		parameters->initial_r2t = respond_boolean(text, key, yes || options->initial_r2t);
 	else if (!strcmp(key, "ImmediateData"))
-		parameters->immediate_data = both(text, key, yes && options->immediate_data);
+		parameters->immediate_data = respond_boolean(text, key, yes && options->immediate_data);
 	else if (!strcmp(key, "DataPDUInOrder") || !strcmp(key, "DataSequenceInOrder"))
-		say(text, "%s=Yes", key);
+		append_key(text, "%s=Yes", key);
 	else if (!strcmp(key, "DefaultTime2Wait"))
-		say(text, "%s=%lu", key, strtoul(value, NULL, 0));
+		append_key(text, "%s=%lu", key, strtoul(value, NULL, 0));
 	else if (!strcmp(key, "DefaultTime2Retain"))
-		say(text, "%s=0", key);
+		append_key(text, "%s=0", key);
 	else if (!strcmp(key, "IFMarker") || !strcmp(key, "OFMarker"))
-		say(text, "%s=No", key);
+		append_key(text, "%s=No", key);
 	else
-		say(text, "%s=NotUnderstood", key);
+		append_key(text, "%s=NotUnderstood", key);
 }
 
-static bool answer_keys(struct target *target, struct connection *connection)
+static bool negotiate_keys(struct target *target, struct connection *connection)
 {
 	struct text *text = &connection->text;
 	char *end = text->in + text->in_bytes;
@@ -155,7 +155,7 @@ static bool answer_keys(struct target *target, struct connection *connection)
 			return false;
 		}
 		*equals = '\0';
-		answer_key(&target->options, connection, at, equals + 1);
+		negotiate_key(&target->options, connection, at, equals + 1);
 		*equals = '=';
 		at = next;
 	}
@@ -178,7 +178,7 @@ static bool find_target(const struct options *options, const char *name, uint32_
 	return end != name + bytes + 1 && !*end && index < options->targets;
 }
 
-static enum login_status who(struct target *target, struct connection *connection,
+static enum login_status identify_session(struct target *target, struct connection *connection,
 			     const uint8_t *bhs)
 {
 	const struct text *text = &connection->text;
@@ -231,7 +231,7 @@ static void logged_in(struct target *target, struct connection *connection)
 		connection->parameters.first_burst = connection->parameters.max_burst;
 }
 
-static uint8_t *login_answer(struct target *target, struct connection *connection,
+static uint8_t *login_response(struct target *target, struct connection *connection,
 			     const uint8_t *request, enum login_status status)
 {
 	uint8_t *bhs = answer(target, connection, LOGIN_RESPONSE, request);
@@ -243,10 +243,10 @@ static uint8_t *login_answer(struct target *target, struct connection *connectio
 	return bhs;
 }
 
-static void refuse(struct target *target, struct connection *connection, const uint8_t *request,
+static void reject_login(struct target *target, struct connection *connection, const uint8_t *request,
 		   enum login_status status)
 {
-	uint8_t *bhs = login_answer(target, connection, request, status);
+	uint8_t *bhs = login_response(target, connection, request, status);
 
 	output_data(target, connection, bhs, NULL, 0, true);
 	connection->leaving = true;
@@ -256,12 +256,12 @@ static void declare(struct target *target, struct connection *connection, bool o
 {
 	struct text *text = &connection->text;
 
-	if (!connection->tpgt_told && !connection->discovery)
-		say(text, "TargetPortalGroupTag=%u", connection->listener->tpgt);
-	connection->tpgt_told = true;
-	if (operational && !connection->max_recv_told) {
-		say(text, "MaxRecvDataSegmentLength=%u", target->options.max_recv);
-		connection->max_recv_told = true;
+	if (!connection->tpgt_declared && !connection->discovery)
+		append_key(text, "TargetPortalGroupTag=%u", connection->listener->tpgt);
+	connection->tpgt_declared = true;
+	if (operational && !connection->max_recv_declared) {
+		append_key(text, "MaxRecvDataSegmentLength=%u", target->options.max_recv);
+		connection->max_recv_declared = true;
 	}
 }
 
@@ -273,31 +273,31 @@ void on_login(struct target *target, struct connection *connection, const uint8_
 	const unsigned int current = flags >> 2 & 3;
 	const unsigned int next = flags & 3;
 	enum login_status status = LOGIN_OK;
-	uint8_t *answer_bhs;
+	uint8_t *response_bhs;
 
 	connection->exp_cmd_sn = get32(bhs + AT_CMD_SN);
 	if (flags & FLAG_CONTINUE) { /* an empty response requests the rest of the text */
-		answer_bhs = login_answer(target, connection, bhs, LOGIN_OK);
-		answer_bhs[AT_FLAGS] = (uint8_t)(current << 2);
-		return output_data(target, connection, answer_bhs, NULL, 0, true);
+		response_bhs = login_response(target, connection, bhs, LOGIN_OK);
+		response_bhs[AT_FLAGS] = (uint8_t)(current << 2);
+		return output_data(target, connection, response_bhs, NULL, 0, true);
 	}
-	if (!connection->tpgt_told)
-		status = who(target, connection, bhs);
+	if (!connection->tpgt_declared)
+		status = identify_session(target, connection, bhs);
 	if (current == 2 || current == STAGE_FULL || current < connection->stage ||
 	    ((flags & FLAG_FINAL) && (next <= current || next == 2)))
 		status = LOGIN_INITIATOR_ERROR;
 	if (status != LOGIN_OK)
-		return refuse(target, connection, bhs, status);
+		return reject_login(target, connection, bhs, status);
 	connection->stage = (enum login_stage)current;
-	if (!answer_keys(target, connection))
+	if (!negotiate_keys(target, connection))
 		return;
 	declare(target, connection, current == STAGE_OPERATIONAL || next == STAGE_FULL);
 	if ((flags & FLAG_FINAL) && next == STAGE_FULL)
 		logged_in(target, connection);
-	answer_bhs = login_answer(target, connection, bhs, LOGIN_OK);
-	answer_bhs[AT_FLAGS] = (uint8_t)((flags & FLAG_FINAL) | current << 2 |
+	response_bhs = login_response(target, connection, bhs, LOGIN_OK);
+	response_bhs[AT_FLAGS] = (uint8_t)((flags & FLAG_FINAL) | current << 2 |
 					 (flags & FLAG_FINAL ? next : 0));
-	output_data(target, connection, answer_bhs, text->out, (uint32_t)text->out_bytes, false);
+	output_data(target, connection, response_bhs, text->out, (uint32_t)text->out_bytes, false);
 	text->out_bytes = 0;
 	text->in_bytes = 0;
 	if (flags & FLAG_FINAL)
@@ -317,11 +317,11 @@ static void list_targets(struct target *target, struct connection *connection, c
 			snprintf(name, sizeof(name), "%s:%u", options->target_name, i);
 		if (strcmp(wanted, "All") && *wanted && strcmp(wanted, name))
 			continue;
-		say(&connection->text, "TargetName=%s", name);
+		append_key(&connection->text, "TargetName=%s", name);
 		for (size_t l = 0; l < target->listener_count; l++) {
 			const struct listener *listener = &target->listeners[l];
 
-			say(&connection->text, "TargetAddress=%s:%u,%u",
+			append_key(&connection->text, "TargetAddress=%s:%u,%u",
 			    inet_ntoa(listener->address.sin_addr),
 			    ntohs(listener->address.sin_port), listener->tpgt);
 		}
@@ -334,7 +334,7 @@ void on_text(struct target *target, struct connection *connection, const uint8_t
 	struct text *text = &connection->text;
 	const char *wanted = value_of(text, "SendTargets");
 	const uint32_t max = connection->parameters.initiator_max_recv;
-	uint8_t *answer_bhs = answer(target, connection, TEXT_RESPONSE, bhs);
+	uint8_t *response_bhs = answer(target, connection, TEXT_RESPONSE, bhs);
 	size_t part;
 	bool more;
 
@@ -346,10 +346,10 @@ void on_text(struct target *target, struct connection *connection, const uint8_t
 	part = text->out_bytes - text->out_sent;
 	more = part > max;
 	part = more ? max : part;
-	put32(answer_bhs + AT_TTT, more ? 1 : UNUSED_TAG);
+	put32(response_bhs + AT_TTT, more ? 1 : UNUSED_TAG);
 	if (more)
-		answer_bhs[AT_FLAGS] = FLAG_CONTINUE;
-	output_data(target, connection, answer_bhs, text->out + text->out_sent, (uint32_t)part,
+		response_bhs[AT_FLAGS] = FLAG_CONTINUE;
+	output_data(target, connection, response_bhs, text->out + text->out_sent, (uint32_t)part,
 		    false);
 	text->out_sent += part;
 	text->in_bytes = 0;

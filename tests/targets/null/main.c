@@ -63,13 +63,13 @@ static const struct option long_options[] = {
 	{ "die-with-parent", 0, NULL, DIE }, { "mute", 1, NULL, MUTE }, { "help", 0, NULL, HELP }, { 0 },
 };
 
-static void refuse(const char *what, const char *value)
+static void die(const char *what, const char *value)
 {
 	fprintf(stderr, "null-target: %s: \"%s\"\n", what, value);
 	exit(2);
 }
 
-static uint64_t number(const char *text, uint64_t low, uint64_t high)
+static uint64_t parse_number(const char *text, uint64_t low, uint64_t high)
 {
 	char *end;
 	uint64_t value = strtoull(text, &end, 0);
@@ -81,16 +81,16 @@ static uint64_t number(const char *text, uint64_t low, uint64_t high)
 		end++;
 	}
 	if (*end || end == text || value < low || value > high)
-		refuse("number out of range", text);
+		die("number out of range", text);
 	return value;
 }
 
-static unsigned int word(const char *text, const char *const *words)
+static unsigned int parse_keyword(const char *text, const char *const *words)
 {
 	for (unsigned int i = 0; words[i]; i++)
 		if (!strcmp(words[i], text))
 			return i;
-	refuse("unknown word", text);
+	die("unknown word", text);
 	return 0;
 }
 
@@ -103,36 +103,36 @@ static void read_option(struct options *options, int option, const char *value)
 	switch (option) {
 	case LISTEN:
 		if (options->listen_count == LISTENERS_MAX)
-			refuse("too many portals", value);
+			die("too many portals", value);
 		options->listen[options->listen_count++] = value;
 		break;
 	case NAME: options->target_name = value; break;
-	case TARGETS: options->targets = (uint32_t)number(value, 1, 100000); break;
+	case TARGETS: options->targets = (uint32_t)parse_number(value, 1, 100000); break;
 	case DISTINCT: options->distinct = true; break;
-	case LUNS: options->luns = (uint32_t)number(value, 1, 16384); break;
-	case SIZE: options->size_bytes = number(value, 4096, 1ull << 50); break;
-	case BLOCK: options->block_bytes = (uint32_t)number(value, 512, 4096); break;
+	case LUNS: options->luns = (uint32_t)parse_number(value, 1, 16384); break;
+	case SIZE: options->size_bytes = parse_number(value, 4096, 1ull << 50); break;
+	case BLOCK: options->block_bytes = (uint32_t)parse_number(value, 512, 4096); break;
 	case SERIAL: options->serial = value; break;
 	case MEMORY: options->memory = true; break;
-	case PATTERN: options->pattern = word(value, patterns); break;
+	case PATTERN: options->pattern = parse_keyword(value, patterns); break;
 	case READ_ONLY: options->read_only = true; break;
 	case ATTENTION: options->unit_attention = true; break;
 	case TPGT: options->tpgt_per_portal = true; break;
-	case HEADER: options->header_digest = word(value, modes); break;
-	case DATA: options->data_digest = word(value, modes); break;
-	case IMMEDIATE: options->immediate_data = word(value, answers); break;
-	case INITIAL: options->initial_r2t = word(value, answers); break;
-	case MAX_RECV: options->max_recv = (uint32_t)number(value, 512, 0xffffff); break;
-	case FIRST: options->first_burst = (uint32_t)number(value, 512, 0xffffff); break;
-	case BURST: options->max_burst = (uint32_t)number(value, 512, 0xffffff); break;
-	case R2T: options->max_r2t = (uint32_t)number(value, 1, 65535); break;
-	case WINDOW: options->window = (uint32_t)number(value, 1, 65536); break;
-	case STAT_SN: options->first_stat_sn = (uint32_t)number(value, 0, UINT32_MAX); break;
+	case HEADER: options->header_digest = parse_keyword(value, modes); break;
+	case DATA: options->data_digest = parse_keyword(value, modes); break;
+	case IMMEDIATE: options->immediate_data = parse_keyword(value, answers); break;
+	case INITIAL: options->initial_r2t = parse_keyword(value, answers); break;
+	case MAX_RECV: options->max_recv = (uint32_t)parse_number(value, 512, 0xffffff); break;
+	case FIRST: options->first_burst = (uint32_t)parse_number(value, 512, 0xffffff); break;
+	case BURST: options->max_burst = (uint32_t)parse_number(value, 512, 0xffffff); break;
+	case R2T: options->max_r2t = (uint32_t)parse_number(value, 1, 65535); break;
+	case WINDOW: options->window = (uint32_t)parse_number(value, 1, 65536); break;
+	case STAT_SN: options->first_stat_sn = (uint32_t)parse_number(value, 0, UINT32_MAX); break;
 	case LENIENT: options->lenient = true; break;
 	case DIE: options->die_with_parent = true; break;
 	case MUTE:
 		options->has_mute = true;
-		options->mute_block = number(value, 0, 1ull << 50);
+		options->mute_block = parse_number(value, 0, 1ull << 50);
 		break;
 	case HELP: fputs(usage, stdout); exit(0);
 	default: fputs(usage, stderr); exit(2);
@@ -149,7 +149,7 @@ static void open_listener(struct target *target, const char *text)
 	unsigned int port;
 
 	if (sscanf(text, "%63[0-9.]:%u", address, &port) != 2 || port > 65535)
-		refuse("not ADDRESS:PORT", text);
+		die("not ADDRESS:PORT", text);
 	listener->address = (struct sockaddr_in){ .sin_family = AF_INET,
 						  .sin_port = htons((uint16_t)port) };
 	inet_pton(AF_INET, address, &listener->address.sin_addr);
@@ -158,14 +158,14 @@ static void open_listener(struct target *target, const char *text)
 	setsockopt(listener->fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(listener->fd, (struct sockaddr *)&listener->address, bytes) ||
 	    listen(listener->fd, 4096))
-		refuse(strerror(errno), text);
+		die(strerror(errno), text);
 	getsockname(listener->fd, (struct sockaddr *)&listener->address, &bytes);
 	epoll_ctl(target->epoll_fd, EPOLL_CTL_ADD, listener->fd, &event);
 	printf("listening %s:%u\n", address, ntohs(listener->address.sin_port));
 	target->listener_count++;
 }
 
-static void make_units(struct target *target)
+static void create_luns(struct target *target)
 {
 	const struct options *options = &target->options;
 	const size_t count = (size_t)options->luns * (options->distinct ? options->targets : 1);
@@ -180,7 +180,7 @@ static void make_units(struct target *target)
 		target->units[i].data = mmap(NULL, options->size_bytes, PROT_READ | PROT_WRITE,
 					     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 		if (target->units[i].data == MAP_FAILED)
-			refuse("no memory for a unit of --size", strerror(errno));
+			die("no memory for a unit of --size", strerror(errno));
 	}
 }
 
@@ -252,9 +252,9 @@ int main(int argc, char **argv)
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
 	setrlimit(RLIMIT_NOFILE, &files);
 	target.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	make_units(&target);
+	create_luns(&target);
 	if (output_init(&target.output) < 0)
-		refuse("no memory", strerror(errno));
+		die("no memory", strerror(errno));
 	for (size_t i = 0; i < target.options.listen_count; i++)
 		open_listener(&target, target.options.listen[i]);
 	fflush(stdout);

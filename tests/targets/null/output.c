@@ -111,7 +111,7 @@ void output_data(struct target *target, struct connection *connection, uint8_t *
 	append(output, after, tail + (data_digest ? 4 : 0));
 }
 
-static void want_out(struct target *target, struct connection *connection, bool out)
+static void wait_for_writable(struct target *target, struct connection *connection, bool out)
 {
 	struct epoll_event event = { .events = out ? EPOLLOUT : EPOLLIN, .data.ptr = connection };
 
@@ -154,7 +154,7 @@ static size_t send_vector(struct target *target, struct connection *connection,
  * Save the unsent output in the connection. Data in the arena is copied, because the next
  * connection reuses the arena.
  */
-static void keep_rest(struct target *target, struct connection *connection, size_t from)
+static void save_unsent(struct target *target, struct connection *connection, size_t from)
 {
 	const struct output *output = &target->output;
 	size_t bytes = 0;
@@ -182,7 +182,7 @@ static void keep_rest(struct target *target, struct connection *connection, size
 		}
 		connection->pending[i - from] = iov;
 	}
-	want_out(target, connection, true);
+	wait_for_writable(target, connection, true);
 }
 
 /**
@@ -202,14 +202,14 @@ void output_flush(struct target *target, struct connection *connection)
 		free(connection->pending_bytes);
 		connection->pending = NULL;
 		connection->pending_bytes = NULL;
-		want_out(target, connection, false);
+		wait_for_writable(target, connection, false);
 		return;
 	}
 	if (output->count && !connection->dead) {
-		const size_t gone = send_vector(target, connection, output->iov, output->count);
+		const size_t sent_count = send_vector(target, connection, output->iov, output->count);
 
-		if (gone < output->count && !connection->dead)
-			keep_rest(target, connection, gone);
+		if (sent_count < output->count && !connection->dead)
+			save_unsent(target, connection, sent_count);
 	}
 	output->count = 0;
 	output->used = 0;

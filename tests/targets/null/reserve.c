@@ -61,7 +61,7 @@ static struct registration *find(struct reservations *all, const struct connecti
 	return NULL;
 }
 
-static bool all_hold(uint8_t type)
+static bool is_all_registrants(uint8_t type)
 {
 	return type == 7 || type == 8;
 }
@@ -69,10 +69,10 @@ static bool all_hold(uint8_t type)
 static bool holds(const struct reservations *all, const struct registration *registration)
 {
 	return all->type && registration &&
-	       (all_hold(all->type) || &all->registrations[all->holder] == registration);
+	       (is_all_registrants(all->type) || &all->registrations[all->holder] == registration);
 }
 
-bool reserve_admits(const struct unit *unit, const struct connection *connection, bool changes)
+bool reserve_allows_access(const struct unit *unit, const struct connection *connection, bool changes)
 {
 	struct reservations *all = unit->reservations;
 	const struct registration *own;
@@ -86,9 +86,9 @@ bool reserve_admits(const struct unit *unit, const struct connection *connection
 
 /* ---- PERSISTENT RESERVE OUT ---- */
 
-static void end(struct reservations *all, uint32_t index)
+static void remove_registration(struct reservations *all, uint32_t index)
 {
-	if (all->type && (all_hold(all->type) ? all->count == 1 : all->holder == index))
+	if (all->type && (is_all_registrants(all->type) ? all->count == 1 : all->holder == index))
 		all->type = 0;
 	all->count--;
 	memmove(&all->registrations[index], &all->registrations[index + 1],
@@ -104,7 +104,7 @@ static uint8_t set_key(struct reservations *all, const struct connection *connec
 	if (own && key)
 		own->key = key;
 	else if (own)
-		end(all, (uint32_t)(own - all->registrations));
+		remove_registration(all, (uint32_t)(own - all->registrations));
 	else if (key && all->count == KEYS_MAX)
 		return RESERVATION_CONFLICT;
 	else if (key)
@@ -123,7 +123,7 @@ static uint8_t reserve(struct reservations *all, const struct registration *own,
 }
 
 /* Set a REGISTRATIONS PREEMPTED unit attention for LUN @number on the connections of @victim. */
-static void tell_victim(struct target *target, const struct nexus *victim, uint32_t number)
+static void notify_preempted(struct target *target, const struct nexus *victim, uint32_t number)
 {
 	for (struct connection *other = target->connections; other; other = other->next) {
 		const struct nexus nexus = nexus_of(other);
@@ -140,7 +140,7 @@ static void tell_victim(struct target *target, const struct nexus *victim, uint3
 static void preempt(struct target *target, struct reservations *all,
 		    const struct connection *connection, uint64_t key, uint8_t type, uint32_t number)
 {
-	const bool takes = all->type && (all_hold(all->type) ? key == 0 :
+	const bool takes = all->type && (is_all_registrants(all->type) ? key == 0 :
 					 all->registrations[all->holder].key == key);
 	const struct nexus self = nexus_of(connection);
 
@@ -150,8 +150,8 @@ static void preempt(struct target *target, struct reservations *all,
 
 		if ((key && victim.key != key) || same_nexus(&victim.nexus, &self))
 			continue;
-		end(all, i);
-		tell_victim(target, &victim.nexus, number);
+		remove_registration(all, i);
+		notify_preempted(target, &victim.nexus, number);
 	}
 	if (takes) {
 		all->type = type;
@@ -160,9 +160,9 @@ static void preempt(struct target *target, struct reservations *all,
 }
 
 void reserve_out(struct target *target, struct connection *connection, uint64_t lun,
-		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_answer *out)
+		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_reply *out)
 {
-	struct unit *unit = scsi_unit(target, connection, lun);
+	struct unit *unit = scsi_find_lun(target, connection, lun);
 	const uint8_t action = cdb[1] & 0x1f, type = cdb[2] & 0x0f;
 	struct reservations *all;
 	struct registration *own;
@@ -200,7 +200,7 @@ void reserve_out(struct target *target, struct connection *connection, uint64_t 
 
 /* ---- PERSISTENT RESERVE IN ---- */
 
-void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_answer *out)
+void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_reply *out)
 {
 	static const struct reservations none;
 	const struct reservations *all = unit->reservations ? unit->reservations : &none;
@@ -218,7 +218,7 @@ void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_answer 
 			break;
 		put32(out->data + 4, 16);
 		put64(out->data + 8,
-		      all_hold(all->type) ? 0 : all->registrations[all->holder].key);
+		      is_all_registrants(all->type) ? 0 : all->registrations[all->holder].key);
 		out->data[21] = all->type;
 		out->bytes = 24;
 		break;

@@ -23,7 +23,7 @@ enum operation {
 	PERSISTENT_RESERVE_IN = 0x5e, PERSISTENT_RESERVE_OUT = 0x5f, MODE_SENSE_10 = 0x5a, SERVICE_ACTION_IN = 0x9e, REPORT_LUNS = 0xa0,
 };
 
-void scsi_sense(struct scsi_answer *out, uint8_t key, uint8_t asc, uint8_t ascq)
+void scsi_sense(struct scsi_reply *out, uint8_t key, uint8_t asc, uint8_t ascq)
 {
 	out->status = CHECK_CONDITION;
 	memset(out->sense, 0, sizeof(out->sense));
@@ -40,7 +40,7 @@ static uint64_t capacity_blocks(const struct target *target)
 }
 
 /* Only single-level LUNs with flat or peripheral addressing are supported. */
-struct unit *scsi_unit(struct target *target, const struct connection *connection, uint64_t lun)
+struct unit *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun)
 {
 	const uint32_t number = (uint32_t)(lun >> 48 & 0x3fff);
 	const uint32_t first =
@@ -76,48 +76,48 @@ bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out)
 	return true;
 }
 
-static bool takes_zeroes(const uint8_t *cdb)
+static bool is_unmap_or_write_same(const uint8_t *cdb)
 {
 	return cdb[0] == UNMAP || cdb[0] == WRITE_SAME_10 || cdb[0] == WRITE_SAME_16;
 }
 
 bool scsi_takes_parameters(const uint8_t *cdb)
 {
-	return takes_zeroes(cdb) || cdb[0] == PERSISTENT_RESERVE_OUT;
+	return is_unmap_or_write_same(cdb) || cdb[0] == PERSISTENT_RESERVE_OUT;
 }
 
-static bool changes(const uint8_t *cdb)
+static bool modifies_data(const uint8_t *cdb)
 {
 	struct scsi_extent extent;
 
-	return takes_zeroes(cdb) || (scsi_extent(cdb, &extent) && extent.write);
+	return is_unmap_or_write_same(cdb) || (scsi_extent(cdb, &extent) && extent.write);
 }
 
 static bool touches_blocks(const uint8_t *cdb)
 {
 	struct scsi_extent extent;
 
-	return changes(cdb) || scsi_extent(cdb, &extent);
+	return modifies_data(cdb) || scsi_extent(cdb, &extent);
 }
 
-bool scsi_admit(struct target *target, const struct connection *connection, uint64_t lun,
-		const uint8_t *cdb, struct scsi_answer *out)
+bool scsi_precheck(struct target *target, const struct connection *connection, uint64_t lun,
+		const uint8_t *cdb, struct scsi_reply *out)
 {
 	const uint32_t number = (uint32_t)(lun >> 48 & 0x3fff);
 	struct scsi_extent extent;
 
 	if (cdb[0] == REPORT_LUNS || cdb[0] == INQUIRY)
 		return true;
-	if (!scsi_unit(target, connection, lun))
+	if (!scsi_find_lun(target, connection, lun))
 		scsi_sense(out, ILLEGAL_REQUEST, 0x25, 0x00);
 	else if (number < 64 && connection->unit_attentions >> number & 1)
 		scsi_sense(out, UNIT_ATTENTION, 0x29, 0x00);
 	else if (number < 64 && connection->preempted >> number & 1)
 		scsi_sense(out, UNIT_ATTENTION, 0x2a, 0x05);
 	else if (touches_blocks(cdb) &&
-		 !reserve_admits(scsi_unit(target, connection, lun), connection, changes(cdb)))
+		 !reserve_allows_access(scsi_find_lun(target, connection, lun), connection, modifies_data(cdb)))
 		out->status = RESERVATION_CONFLICT;
-	else if (target->options.read_only && changes(cdb))
+	else if (target->options.read_only && modifies_data(cdb))
 		scsi_sense(out, DATA_PROTECT, 0x27, 0x00);
 	else if (scsi_extent(cdb, &extent) &&
 		 (extent.block > capacity_blocks(target) ||
@@ -135,7 +135,7 @@ static void fill_text(uint8_t *at, size_t bytes, const char *text)
 }
 
 /* Derive a unique identifier for the LUN from --serial and the index of the LUN. */
-static uint64_t identity(struct target *target, const struct unit *unit)
+static uint64_t lun_identifier(struct target *target, const struct unit *unit)
 {
 	uint64_t hash = 0xcbf29ce484222325ull; /* FNV-1a */
 
@@ -167,7 +167,7 @@ static uint32_t page_83(struct target *target, struct connection *connection, ui
 	data[5] = 0x03;
 	data[7] = 16;
 	put64(data + 8, 0x6025385000000000ull);
-	put64(data + 16, identity(target, unit));
+	put64(data + 16, lun_identifier(target, unit));
 	data[24] = 0x51; /* binary relative target port identifier */
 	data[25] = 0x94;
 	data[27] = 4;
@@ -179,7 +179,7 @@ static uint32_t page_83(struct target *target, struct connection *connection, ui
 	return 40;
 }
 
-static uint32_t vital_page(struct target *target, struct connection *connection, uint8_t page,
+static uint32_t vpd_page(struct target *target, struct connection *connection, uint8_t page,
 			   uint8_t *data, const struct unit *unit)
 {
 	static const uint8_t pages[] = { 0x00, 0x80, 0x83, 0xb0, 0xb1, 0xb2 };
@@ -224,12 +224,12 @@ static uint32_t vital_page(struct target *target, struct connection *connection,
 }
 
 static void inquiry(struct target *target, struct connection *connection, const uint8_t *cdb,
-		    const struct unit *unit, struct scsi_answer *out)
+		    const struct unit *unit, struct scsi_reply *out)
 {
 	if (!(cdb[1] & 1) && !cdb[2])
 		out->bytes = standard_inquiry(out->data, unit);
 	else if ((cdb[1] & 1) && unit)
-		out->bytes = vital_page(target, connection, cdb[2], out->data, unit);
+		out->bytes = vpd_page(target, connection, cdb[2], out->data, unit);
 	if (!out->bytes)
 		scsi_sense(out, ILLEGAL_REQUEST, 0x24, 0x00);
 }
@@ -252,7 +252,7 @@ static uint32_t mode_pages(uint8_t page, uint8_t *at)
 	return bytes;
 }
 
-static void mode_sense(struct target *target, const uint8_t *cdb, struct scsi_answer *out)
+static void mode_sense(struct target *target, const uint8_t *cdb, struct scsi_reply *out)
 {
 	const uint32_t header = cdb[0] == MODE_SENSE_6 ? 4 : 8;
 	const uint8_t device_specific = (uint8_t)((target->options.read_only ? 0x80 : 0) | 0x10);
@@ -270,7 +270,7 @@ static void mode_sense(struct target *target, const uint8_t *cdb, struct scsi_an
 	}
 }
 
-static void read_capacity(struct target *target, const uint8_t *cdb, struct scsi_answer *out)
+static void read_capacity(struct target *target, const uint8_t *cdb, struct scsi_reply *out)
 {
 	const uint64_t last = capacity_blocks(target) - 1;
 
@@ -295,7 +295,7 @@ static void read_capacity(struct target *target, const uint8_t *cdb, struct scsi
 	}
 }
 
-static void report_luns(struct target *target, struct scsi_answer *out)
+static void report_luns(struct target *target, struct scsi_reply *out)
 {
 	put32(out->data, target->options.luns * 8);
 	for (uint32_t i = 0; i < target->options.luns; i++)
@@ -316,12 +316,12 @@ static uint32_t allocation_length(const uint8_t *cdb)
 }
 
 void scsi_execute(struct target *target, struct connection *connection, uint64_t lun,
-		  const uint8_t *cdb, struct scsi_answer *out)
+		  const uint8_t *cdb, struct scsi_reply *out)
 {
-	const struct unit *unit = scsi_unit(target, connection, lun);
+	const struct unit *unit = scsi_find_lun(target, connection, lun);
 	const uint32_t most = target->options.luns * 8 + 4096;
 
-	*out = (struct scsi_answer){ .data = output_scratch(target, most) };
+	*out = (struct scsi_reply){ .data = output_scratch(target, most) };
 	memset(out->data, 0, most);
 	switch (cdb[0]) {
 	case TEST_UNIT_READY: case SYNCHRONIZE_10: case SYNCHRONIZE_16: case VERIFY_10:

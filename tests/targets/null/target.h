@@ -147,7 +147,7 @@ struct connection {
 	struct listener *listener;
 	enum login_stage stage;
 	bool discovery, logged_in, dead, leaving;
-	bool tpgt_told, max_recv_told;
+	bool tpgt_declared, max_recv_declared;
 	char initiator_name[224];
 	uint8_t isid[6];
 	uint16_t tsih;
@@ -179,7 +179,7 @@ void connection_on_ready(struct target *target, struct connection *connection, u
 void connection_close(struct target *target, struct connection *connection);
 void violation(struct target *target, struct connection *connection, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-void answer_sequence(struct target *target, struct connection *connection, uint8_t *bhs,
+void set_sequence_numbers(struct target *target, struct connection *connection, uint8_t *bhs,
 		     bool takes_stat_sn);
 uint8_t *answer(struct target *target, struct connection *connection, enum opcode opcode,
 		const uint8_t *request);
@@ -201,7 +201,7 @@ void write_on_data_out(struct target *target, struct connection *connection);
 void write_drop(struct connection *connection, bool all, uint32_t itt);
 
 /* scsi.c */
-struct scsi_answer {
+struct scsi_reply {
 	uint8_t status;
 	uint8_t sense[18]; /* valid with CHECK CONDITION */
 	uint8_t *data;     /* allocated from the output arena */
@@ -221,15 +221,15 @@ struct scsi_extent {
  * LUN.
  * @changes: the command modifies data
  */
-bool reserve_admits(const struct unit *unit, const struct connection *connection, bool changes);
+bool reserve_allows_access(const struct unit *unit, const struct connection *connection, bool changes);
 /** reserve_out - execute PERSISTENT RESERVE OUT with the parameter list @data. */
 void reserve_out(struct target *target, struct connection *connection, uint64_t lun,
-		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_answer *out);
+		 const uint8_t *cdb, const uint8_t *data, uint32_t bytes, struct scsi_reply *out);
 /** reserve_in - execute PERSISTENT RESERVE IN. The caller provides a zeroed buffer in out->data. */
-void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_answer *out);
+void reserve_in(const struct unit *unit, const uint8_t *cdb, struct scsi_reply *out);
 
-void scsi_sense(struct scsi_answer *out, uint8_t key, uint8_t asc, uint8_t ascq);
-struct unit *scsi_unit(struct target *target, const struct connection *connection, uint64_t lun);
+void scsi_sense(struct scsi_reply *out, uint8_t key, uint8_t asc, uint8_t ascq);
+struct unit *scsi_find_lun(struct target *target, const struct connection *connection, uint64_t lun);
 /** scsi_extent - decode a READ or WRITE CDB of any length. Returns false for other commands. */
 bool scsi_extent(const uint8_t *cdb, struct scsi_extent *out);
 /**
@@ -241,13 +241,13 @@ bool scsi_takes_parameters(const uint8_t *cdb);
  * scsi_precheck - check whether the command may run. If not, fill in @out with the error and return
  * false. Changes no target state.
  */
-bool scsi_admit(struct target *target, const struct connection *connection, uint64_t lun,
-		const uint8_t *cdb, struct scsi_answer *out);
+bool scsi_precheck(struct target *target, const struct connection *connection, uint64_t lun,
+		const uint8_t *cdb, struct scsi_reply *out);
 /** scsi_execute - execute a command that has no data-out and does not read blocks. */
 void scsi_execute(struct target *target, struct connection *connection, uint64_t lun,
-		  const uint8_t *cdb, struct scsi_answer *out);
+		  const uint8_t *cdb, struct scsi_reply *out);
 /** scsi_apply - execute UNMAP or WRITE SAME once its data has arrived. Ignores other commands. */
 void scsi_apply(struct target *target, struct unit *unit, const uint8_t *cdb, const uint8_t *data,
 		uint32_t bytes);
 void send_status(struct target *target, struct connection *connection, const uint8_t *request,
-		 const struct scsi_answer *result, uint32_t moved, uint32_t exp_data_sn);
+		 const struct scsi_reply *result, uint32_t moved, uint32_t exp_data_sn);

@@ -33,7 +33,7 @@ static struct write_task *new_task(struct target *target, struct connection *con
 	return &connection->writes[old];
 }
 
-static void end_task(struct write_task *task)
+static void release_task(struct write_task *task)
 {
 	free(task->parameters);
 	*task = (struct write_task){ 0 };
@@ -43,7 +43,7 @@ void write_drop(struct connection *connection, bool all, uint32_t itt)
 {
 	for (uint32_t i = 0; i < connection->write_count; i++)
 		if (connection->writes[i].used && (all || connection->writes[i].itt == itt))
-			end_task(&connection->writes[i]);
+			release_task(&connection->writes[i]);
 }
 
 /* Return the destination for byte @offset of the task's data, or NULL if the data is discarded. */
@@ -54,7 +54,7 @@ static uint8_t *sink(struct target *target, struct connection *connection,
 
 	if (task->parameters)
 		return task->parameters + offset;
-	unit = scsi_unit(target, connection, task->lun);
+	unit = scsi_find_lun(target, connection, task->lun);
 	return unit && unit->data ? unit->data + task->offset + offset : NULL;
 }
 
@@ -69,7 +69,7 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 	const struct parameters *parameters = &connection->parameters;
 	const uint8_t *cdb = bhs + AT_CDB;
 	const uint32_t expected = get32(bhs + 20);
-	struct scsi_answer refusal = { 0 };
+	struct scsi_reply refusal = { 0 };
 	struct scsi_extent extent = { 0 };
 	struct write_task *task;
 	const bool blocks = scsi_extent(cdb, &extent);
@@ -81,7 +81,7 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 	if (!(bhs[AT_FLAGS] & FLAG_FINAL) && parameters->initial_r2t)
 		violation(target, connection, "F=0 in a write, but InitialR2T=Yes");
 	if (connection->dead || (!blocks && !scsi_takes_parameters(cdb)) ||
-	    !scsi_admit(target, connection, get64(bhs + AT_LUN), cdb, &refusal))
+	    !scsi_precheck(target, connection, get64(bhs + AT_LUN), cdb, &refusal))
 		return NULL;
 	task = new_task(target, connection, &arrival->task);
 	if (!task)
@@ -112,25 +112,25 @@ struct write_task *write_begin(struct target *target, struct connection *connect
 static void finish(struct target *target, struct connection *connection, struct write_task *task)
 {
 	uint8_t request[BHS_BYTES] = { 0 };
-	struct scsi_answer result = { 0 };
+	struct scsi_reply result = { 0 };
 
 	if (target->options.has_mute &&
 	    task->offset == target->options.mute_block * target->options.block_bytes)
-		return end_task(task);
+		return release_task(task);
 	if (task->parameters && task->cdb[0] == 0x5f)
 		reserve_out(target, connection, task->lun, task->cdb, task->parameters,
 			    task->received, &result);
 	else if (task->parameters)
-		scsi_apply(target, scsi_unit(target, connection, task->lun), task->cdb,
+		scsi_apply(target, scsi_find_lun(target, connection, task->lun), task->cdb,
 			   task->parameters, task->received);
 	put32(request + AT_ITT, task->itt);
 	put32(request + 20, task->expected_data);
 	target->counters.writes++;
 	send_status(target, connection, request, &result, task->length, task->r2t_sn);
-	end_task(task);
+	release_task(task);
 }
 
-static void ask(struct target *target, struct connection *connection, struct write_task *task)
+static void send_r2ts(struct target *target, struct connection *connection, struct write_task *task)
 {
 	const struct parameters *parameters = &connection->parameters;
 
@@ -145,7 +145,7 @@ static void ask(struct target *target, struct connection *connection, struct wri
 		put64(bhs + AT_LUN, task->lun);
 		put32(bhs + AT_ITT, task->itt);
 		put32(bhs + AT_TTT, (uint32_t)(task - connection->writes));
-		answer_sequence(target, connection, bhs, false);
+		set_sequence_numbers(target, connection, bhs, false);
 		put32(bhs + 36, task->r2t_sn++);
 		put32(bhs + 40, task->requested);
 		put32(bhs + 44, bytes);
@@ -163,7 +163,7 @@ static void advance(struct target *target, struct connection *connection, struct
 		return;
 	if (task->requested < task->received)
 		task->requested = task->received;
-	ask(target, connection, task);
+	send_r2ts(target, connection, task);
 }
 
 /**

@@ -47,7 +47,7 @@ static void path_refuse(struct path *path)
 
 enum ending { BY_RESET, BY_FIN };
 
-static unsigned int end_pairs(struct proxy *proxy, struct path *path, enum ending ending,
+static unsigned int close_pairs(struct proxy *proxy, struct path *path, enum ending ending,
 			      unsigned int limit)
 {
 	unsigned int count = 0;
@@ -70,7 +70,7 @@ static unsigned int end_pairs(struct proxy *proxy, struct path *path, enum endin
  * Reset the connections that were accepted in silent mode. They will never be forwarded, so let the
  * initiator reconnect.
  */
-static void end_silent(struct proxy *proxy, const struct path *path)
+static void reset_silent_pairs(struct proxy *proxy, const struct path *path)
 {
 	struct pair *next;
 
@@ -122,18 +122,18 @@ static int run_command(struct proxy *proxy, struct path *path, char **words, uns
 	if (!strcmp(command, "pass")) {
 		memset(path->plan, 0, sizeof(path->plan));
 		path->silent = path->cutting = false;
-		end_silent(proxy, path);
+		reset_silent_pairs(proxy, path);
 		return path_listen(proxy, path);
 	}
 	if (!strcmp(command, "reset"))
-		*count = end_pairs(proxy, path, BY_RESET, words[1] ? 1 : ~0u);
+		*count = close_pairs(proxy, path, BY_RESET, words[1] ? 1 : ~0u);
 	else if (!strcmp(command, "fin"))
-		*count = end_pairs(proxy, path, BY_FIN, ~0u);
+		*count = close_pairs(proxy, path, BY_FIN, ~0u);
 	else if (!strcmp(command, "refuse"))
 		path_refuse(path);
 	else if (!strcmp(command, "down")) {
 		path_refuse(path);
-		*count = end_pairs(proxy, path, BY_RESET, ~0u);
+		*count = close_pairs(proxy, path, BY_RESET, ~0u);
 	} else if (!strcmp(command, "silent"))
 		path->silent = true;
 	else if (!strcmp(command, "blackhole"))
@@ -149,7 +149,7 @@ static int run_command(struct proxy *proxy, struct path *path, char **words, uns
 	return 0;
 }
 
-static void answer_line(struct proxy *proxy, FILE *out, char *line)
+static void execute_line(struct proxy *proxy, FILE *out, char *line)
 {
 	char *words[6] = { NULL };
 	unsigned int count;
@@ -202,7 +202,7 @@ void control_accept(struct proxy *proxy)
 		text[got] = '\0';
 		for (char *line = strtok_r(text, "\n", &rest); line;
 		     line = strtok_r(NULL, "\n", &rest))
-			answer_line(proxy, out, line);
+			execute_line(proxy, out, line);
 	}
 	if (out)
 		fclose(out);

@@ -10,7 +10,7 @@
  *
  * Returns the new number of bytes.
  */
-size_t harm_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
+size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
 		  size_t bytes)
 {
 	struct fault_plan *plan = &path->plan[direction];

@@ -162,7 +162,7 @@ static void serve(struct proxy *proxy)
 
 		for (int i = 0; i < count; i++)
 			on_event(proxy, events[i].data.ptr, events[i].events);
-		pair_bury(proxy);
+		pair_free_closed(proxy);
 	}
 }
 

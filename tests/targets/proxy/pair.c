@@ -98,8 +98,8 @@ void pair_finish(struct proxy *proxy, struct pair *pair)
 		pair->previous->next = pair->next;
 	else
 		proxy->pairs = pair->next;
-	pair->next = proxy->graveyard;
-	proxy->graveyard = pair;
+	pair->next = proxy->closed_pairs;
+	proxy->closed_pairs = pair;
 }
 
 /** pair_reset - close both sockets with a TCP RST. */
@@ -113,12 +113,12 @@ void pair_reset(struct proxy *proxy, struct pair *pair)
 	pair_finish(proxy, pair);
 }
 
-void pair_bury(struct proxy *proxy)
+void pair_free_closed(struct proxy *proxy)
 {
-	while (proxy->graveyard) {
-		struct pair *const pair = proxy->graveyard;
+	while (proxy->closed_pairs) {
+		struct pair *const pair = proxy->closed_pairs;
 
-		proxy->graveyard = pair->next;
+		proxy->closed_pairs = pair->next;
 		free(pair);
 	}
 }
@@ -274,7 +274,7 @@ static void receive(struct proxy *proxy, struct pair *pair, enum direction direc
 		pair->rewritten += bytes;
 		rewrite_addresses(proxy, data, bytes);
 	}
-	bytes = harm_chunk(proxy, path, direction, data, bytes);
+	bytes = corrupt_chunk(proxy, path, direction, data, bytes);
 	sent = send_straight(pair, direction, data, bytes);
 	if (sent < bytes)
 		enqueue(pair, direction, data + sent, bytes - sent);

@@ -75,7 +75,7 @@ struct pair {
 struct proxy {
 	struct path paths[PATHS_MAX];
 	size_t path_count;
-	struct pair *pairs, *graveyard;
+	struct pair *pairs, *closed_pairs;
 	const char *control_path;
 	FILE *log;
 	int epoll_fd, control_fd, timer_fd;
@@ -94,10 +94,10 @@ void pair_reset(struct proxy *proxy, struct pair *pair);
 void pair_finish(struct proxy *proxy, struct pair *pair);
 void pair_update(struct proxy *proxy, struct pair *pair);
 void pair_tick(struct proxy *proxy);
-void pair_bury(struct proxy *proxy);
+void pair_free_closed(struct proxy *proxy);
 
 /* harm.c */
-size_t harm_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
+size_t corrupt_chunk(struct proxy *proxy, struct path *path, enum direction direction, uint8_t *data,
 		  size_t bytes);
 void rewrite_addresses(const struct proxy *proxy, uint8_t *data, size_t bytes);
 void watch_login(struct proxy *proxy, struct pair *pair, enum direction direction,

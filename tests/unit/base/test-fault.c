@@ -9,7 +9,7 @@
 
 #include "base/fault.h"
 
-static void a_layer_puts_its_words_in_front(void **state)
+static void prefix_is_prepended_to_text(void **state)
 {
 	struct fault fault = { 0 };
 
@@ -19,7 +19,7 @@ static void a_layer_puts_its_words_in_front(void **state)
 	assert_int_equal(fault.code, -EIO);
 }
 
-static void the_longest_text_still_ends(void **state)
+static void prefix_truncates_longest_text(void **state)
 {
 	struct fault fault = { 0 };
 
@@ -30,7 +30,7 @@ static void the_longest_text_still_ends(void **state)
 	assert_memory_equal(fault.text, "high: 000", 9);
 }
 
-static void a_prefix_may_fill_it_all(void **state)
+static void oversized_prefix_is_truncated(void **state)
 {
 	struct fault fault = { 0 };
 
@@ -43,7 +43,7 @@ static void a_prefix_may_fill_it_all(void **state)
 	assert_string_equal(fault.text + FAULT_TEXT_MAX - 5, "7: l");
 }
 
-static void without_a_fault_the_code_is_enough(void **state)
+static void null_fault_still_returns_a_code(void **state)
 {
 	assert_int_equal(fault_set(NULL, -EPROTO, "unseen"), -EPROTO);
 	assert_int_equal(fault_prefix(NULL, "unseen"), -EIO);
@@ -52,10 +52,10 @@ static void without_a_fault_the_code_is_enough(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_layer_puts_its_words_in_front),
-		cmocka_unit_test(the_longest_text_still_ends),
-		cmocka_unit_test(a_prefix_may_fill_it_all),
-		cmocka_unit_test(without_a_fault_the_code_is_enough),
+		cmocka_unit_test(prefix_is_prepended_to_text),
+		cmocka_unit_test(prefix_truncates_longest_text),
+		cmocka_unit_test(oversized_prefix_is_truncated),
+		cmocka_unit_test(null_fault_still_returns_a_code),
 	};
 
 	return cmocka_run_group_tests_name("fault", tests, NULL, NULL);

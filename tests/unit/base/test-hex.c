@@ -10,7 +10,7 @@
 #include "base/array.h"
 #include "base/hex.h"
 
-#define ROOM 4
+#define BYTES_MAX 4
 
 struct row {
 	const char *name;
@@ -33,9 +33,9 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	char text[2 * ROOM + 1];
-	uint8_t bytes[ROOM];
-	uint8_t again[ROOM];
+	char text[2 * BYTES_MAX + 1];
+	uint8_t bytes[BYTES_MAX];
+	uint8_t again[BYTES_MAX];
 
 	assert_int_equal(hex_parse(row->text, bytes, sizeof(bytes)), row->result);
 	if (row->result < 0)
@@ -45,7 +45,7 @@ static void check_row(void **state)
 	assert_memory_equal(again, bytes, (size_t)row->result);
 }
 
-static void the_first_digit_is_the_high_one(void **state)
+static void first_digit_is_high_nibble(void **state)
 {
 	uint8_t byte;
 
@@ -56,7 +56,7 @@ static void the_first_digit_is_the_high_one(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		cmocka_unit_test(the_first_digit_is_the_high_one),
+		cmocka_unit_test(first_digit_is_high_nibble),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

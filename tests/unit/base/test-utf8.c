@@ -62,7 +62,7 @@ static void check_row(void **state)
 	assert_int_equal(utf8_printable(row->text), row->length);
 }
 
-static void a_text_is_cleaned_in_place(void **state)
+static void unprintable_bytes_are_replaced_in_place(void **state)
 {
 	char text[] = "caf\xc3\xa9 \x1b[2J\xe2\x80\xae\xff\xe2\x82";
 
@@ -73,7 +73,7 @@ static void a_text_is_cleaned_in_place(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		[ARRAY_SIZE(rows)] = cmocka_unit_test(a_text_is_cleaned_in_place),
+		[ARRAY_SIZE(rows)] = cmocka_unit_test(unprintable_bytes_are_replaced_in_place),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -9,7 +9,7 @@
 
 #define FOREIGN_KEY 0x1122334455660003
 #define KINDS_MAX 2  /* rare event kinds per run */
-#define CROWD 1100   /* more keys than fit into a READ KEYS response */
+#define FILLER_KEYS 1100   /* more keys than fit into a READ KEYS response */
 
 static uint32_t choose(struct rig *rig, uint32_t count)
 {
@@ -22,7 +22,7 @@ static size_t choose_peer(struct rig *rig, size_t node)
 }
 
 /* Return a new boot ID. */
-static const char *boot_again(void)
+static const char *new_boot_id(void)
 {
 	static char names[64][12];
 	static unsigned int last;
@@ -35,22 +35,22 @@ static const char *boot_again(void)
 /* ---- events of every run ---- */
 
 /* Choose a random request. Returns false if no administrator would issue it. */
-static bool draw_order(struct rig *rig, size_t node, struct dsm_reservation_order *out)
+static bool choose_request(struct rig *rig, size_t node, struct dsm_reservation_request *out)
 {
-	static const enum dsm_reservation_verb verbs[] = {
+	static const enum dsm_reservation_op verbs[] = {
 		DSM_RESERVATION_FENCE,	 DSM_RESERVATION_FENCE,	  DSM_RESERVATION_FENCE,
 		DSM_RESERVATION_JOIN,	 DSM_RESERVATION_UNFENCE, DSM_RESERVATION_UNFENCE,
 		DSM_RESERVATION_LEAVE,	 DSM_RESERVATION_VERIFY,  DSM_RESERVATION_REKEY,
 		DSM_RESERVATION_RESERVE,
 	};
-	struct dsm_reservation_order order = {
+	struct dsm_reservation_request order = {
 		.verb = verbs[choose(rig, ARRAY_SIZE(verbs))],
 	};
 
 	if (order.verb == DSM_RESERVATION_FENCE) {
-		order.in_turn = choose(rig, 2);
+		order.await_proceed = choose(rig, 2);
 		const size_t peer = choose_peer(rig, node);
-		const uint64_t key = rig_key_there(rig, peer);
+		const uint64_t key = rig_registered_key(rig, peer);
 
 		order.key = key != 0 ? key : rig->nodes[peer].config.key;
 		/* A node fences neither itself nor nodes of other clusters. */
@@ -64,21 +64,21 @@ static bool draw_order(struct rig *rig, size_t node, struct dsm_reservation_orde
 	return true;
 }
 
-static void give_order(struct rig *rig, size_t node)
+static void issue_request(struct rig *rig, size_t node)
 {
-	struct dsm_reservation_order order;
+	struct dsm_reservation_request order;
 
-	if (draw_order(rig, node, &order))
-		rig_order(rig, node, &order);
+	if (choose_request(rig, node, &order))
+		rig_request(rig, node, &order);
 }
 
 /* Simulate multi-LUN fences: let most waiting requests proceed, and cancel some. */
-static void give_turns(struct rig *rig)
+static void resume_waiting_fences(struct rig *rig)
 {
 	for (size_t i = 0; i < rig->node_count; i++)
 		if (rig->nodes[i].running &&
-		    dsm_reservation_turn(rig->nodes[i].machine) == DSM_RESERVATION_TURN_WAITS)
-			rig_go(rig, i, choose(rig, 8) == 1 ? -ECANCELED : 0);
+		    dsm_reservation_fence_phase(rig->nodes[i].machine) == DSM_FENCE_PHASE_WAITING)
+			rig_proceed(rig, i, choose(rig, 8) == 1 ? -ECANCELED : 0);
 }
 
 static void change_key(struct rig *rig, size_t node)
@@ -87,24 +87,24 @@ static void change_key(struct rig *rig, size_t node)
 
 	/* With APTPL, a path that was down keeps the key of the previous ID until an unfence. */
 	if ((config->key != rig_key(node, false) && config->key != rig_key(node, true)) ||
-	    config->aptpl || rig->unclear)
+	    config->aptpl || rig->keys_ambiguous)
 		return;
 	config->key = rig_key(node, choose(rig, 2));
 	rig_configure(rig, node);
 }
 
 /* A host of another cluster registers on this LUN by mistake. */
-static void trespass(struct rig *rig)
+static void register_foreign_key(struct rig *rig)
 {
 	static const struct sim_port port = { "iqn.stranger", 0x800000000001, 1 };
-	const uint32_t login = sim_unit_login(&rig->unit, &port);
+	const uint32_t login = sim_lun_login(&rig->unit, &port);
 
 	/* The first attempt receives the unit attention of the login. */
 	for (int i = 0; i < 2; i++)
-		sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, 0x1122334455660001);
+		sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, 0x1122334455660001);
 }
 
-static void happen_always(struct rig *rig, size_t node)
+static void common_event(struct rig *rig, size_t node)
 {
 	const size_t path = choose(rig, (uint32_t)rig->nodes[node].path_count);
 
@@ -126,13 +126,13 @@ static void happen_always(struct rig *rig, size_t node)
 	case 10:
 	case 11:
 	case 12:
-		give_order(rig, node);
+		issue_request(rig, node);
 		break;
 	case 13:
 		rig_crash(rig, node, choose(rig, 2));
 		break;
 	case 14:
-		rig_restart(rig, node, choose(rig, 4) == 1 ? boot_again() : "");
+		rig_restart(rig, node, choose(rig, 4) == 1 ? new_boot_id() : "");
 		break;
 	case 15:
 		if (choose(rig, 4) == 1)
@@ -144,7 +144,7 @@ static void happen_always(struct rig *rig, size_t node)
 		break;
 	case 17:
 		if (choose(rig, 8) == 1)
-			trespass(rig);
+			register_foreign_key(rig);
 		break;
 	case 18:
 		rig->nodes[node].disk_error = choose(rig, 2) ? -EIO : 0;
@@ -156,45 +156,45 @@ static void happen_always(struct rig *rig, size_t node)
 
 /* ---- rare events ---- */
 
-static void keep_keys(struct rig *rig)
+static void enable_aptpl(struct rig *rig)
 {
-	rig->unclear = true;
+	rig->keys_ambiguous = true;
 	for (size_t i = 0; i < rig->node_count; i++) {
 		rig->nodes[i].config.aptpl = true;
 		/* Some of a node's keys may reappear after its other keys were preempted. */
-		rig->nodes[i].unsure |= (rig->unit.quirks & SIM_HIDES_KEPT) != 0;
+		rig->nodes[i].keys_uncertain |= (rig->unit.quirks & SIM_HIDES_APTPL_KEYS) != 0;
 	}
 }
 
-static void restart_unit(struct rig *rig, size_t node)
+static void restart_lun(struct rig *rig, size_t node)
 {
 	rig_power_cycle(rig);
 }
 
-static void make_stranger(struct rig *rig)
+static void use_foreign_cluster_id(struct rig *rig)
 {
 	rig->nodes[rig->node_count - 1].config.key = FOREIGN_KEY;
 }
 
-static void make_twin(struct rig *rig)
+static void use_duplicate_id(struct rig *rig)
 {
 	rig->nodes[rig->node_count - 1].config.key = rig->nodes[0].config.key;
-	rig->unclear = true;
+	rig->keys_ambiguous = true;
 	/* When one of them leaves, it may remove the other's key. */
-	rig->nodes[0].unsure = rig->nodes[rig->node_count - 1].unsure = true;
+	rig->nodes[0].keys_uncertain = rig->nodes[rig->node_count - 1].keys_uncertain = true;
 }
 
-static void crowd(struct rig *rig, size_t node)
+static void toggle_filler_keys(struct rig *rig, size_t node)
 {
-	rig->unit.crowd = rig->unit.crowd ? 0 : CROWD;
-	rig->unit.generation += CROWD;
-	rig->unclear = rig->crowded = true;
+	rig->unit.crowd = rig->unit.crowd ? 0 : FILLER_KEYS;
+	rig->unit.generation += FILLER_KEYS;
+	rig->keys_ambiguous = rig->crowded = true;
 	/*
 	 * If its key is not in the truncated list, a node without READ FULL STATUS assumes the
 	 * worst.
 	 */
 	for (size_t i = 0; i < rig->node_count; i++)
-		rig->nodes[i].unsure |= (rig->unit.quirks & SIM_NO_FULL_STATUS) != 0;
+		rig->nodes[i].keys_uncertain |= (rig->unit.quirks & SIM_NO_FULL_STATUS) != 0;
 }
 
 static void preempt(struct rig *rig, size_t node)
@@ -202,14 +202,14 @@ static void preempt(struct rig *rig, size_t node)
 	rig_preempt(rig, node, choose_peer(rig, node));
 }
 
-static void end_generation(struct rig *rig)
+static void set_generation_near_wrap(struct rig *rig)
 {
 	rig->unit.generation = UINT32_MAX - choose(rig, 16);
 }
 
 static struct dsm_reservation_record backups[RIG_NODES_MAX];
 
-static void forget_backups(struct rig *rig)
+static void clear_backups(struct rig *rig)
 {
 	memset(backups, 0, sizeof(backups));
 }
@@ -223,35 +223,35 @@ static void restore_disk(struct rig *rig, size_t index)
 		backups[index] = node->disk;
 		return;
 	}
-	rig_say(rig, index, "has its disk of some time ago");
+	rig_trace(rig, index, "has its disk of some time ago");
 	rig_crash(rig, index, false);
 	node->disk = backups[index];
-	node->unsure = rig->unclear = true; /* it may have left since the backup */
+	node->keys_uncertain = rig->keys_ambiguous = true; /* it may have left since the backup */
 	node->has_disk = node->outdated = true;
-	rig_restart(rig, index, boot_again());
+	rig_restart(rig, index, new_boot_id());
 }
 
-static void come_late(struct rig *rig)
+static void enable_late_commands(struct rig *rig)
 {
 	rig->late = true;
 }
 
-static void hear_nothing(struct rig *rig)
+static void hide_unit_attentions(struct rig *rig)
 {
 	rig->deaf = true;
 }
 
 /* Simulate an array with one port group per port. */
-static void make_heads(struct rig *rig)
+static void enable_port_groups(struct rig *rig)
 {
-	rig->heads = true;
+	rig->group_per_port = true;
 }
 
 static void reset(struct rig *rig, size_t node)
 {
 	for (size_t i = 0; i < rig->nodes[node].path_count; i++)
 		if (rig->nodes[node].paths[i].nexus != 0 &&
-		    sim_unit_reset(&rig->unit, rig->nodes[node].paths[i].nexus))
+		    sim_lun_reset(&rig->unit, rig->nodes[node].paths[i].nexus))
 			return;
 }
 
@@ -259,7 +259,7 @@ static void reset(struct rig *rig, size_t node)
 static void register_several(struct rig *rig, size_t node)
 {
 	static const char *const hosts[] = { "iqn.tool1", "iqn.tool2", "iqn.tool3" };
-	struct sim_unit *unit = &rig->unit;
+	struct sim_lun *unit = &rig->unit;
 
 	/*
 	 * Without READ FULL STATUS only PRGENERATION reveals a fence, and this event could mask it.
@@ -275,13 +275,13 @@ static void register_several(struct rig *rig, size_t node)
 	unit->generation++;
 }
 
-static void hurry(struct rig *rig, size_t node)
+static void issue_two_requests(struct rig *rig, size_t node)
 {
-	rig->nodes[node].has_next = draw_order(rig, node, &rig->nodes[node].next_order);
-	give_order(rig, node);
+	rig->nodes[node].has_next = choose_request(rig, node, &rig->nodes[node].next_request);
+	issue_request(rig, node);
 }
 
-static void come_slowly(struct rig *rig)
+static void enable_slow_commands(struct rig *rig)
 {
 	rig->slow = true;
 }
@@ -299,11 +299,11 @@ static void switch_on(struct rig *rig, size_t node)
 {
 	const size_t last = rig->node_count - 1;
 
-	give_order(rig, node);
+	issue_request(rig, node);
 	rig_crash(rig, last, false);
-	rig_say(rig, last, "is new");
+	rig_trace(rig, last, "is new");
 	rig->nodes[last].absent = rig->nodes[last].has_disk = false;
-	rig_restart(rig, last, boot_again());
+	rig_restart(rig, last, new_boot_id());
 	for (size_t i = 0; i < rig->nodes[last].path_count; i++)
 		rig_up(rig, last, i);
 }
@@ -311,22 +311,22 @@ static void switch_on(struct rig *rig, size_t node)
 static void crash_soon(struct rig *rig, size_t node)
 {
 	rig->nodes[node].steps_left = 1 + choose(rig, 24);
-	give_order(rig, node);
+	issue_request(rig, node);
 }
 
-static void change_temper(struct rig *rig, size_t node)
+static void change_pr_out_mode(struct rig *rig, size_t node)
 {
 	const size_t path = choose(rig, (uint32_t)rig->nodes[node].path_count);
 
-	rig->nodes[node].paths[path].temper = (enum rig_temper)choose(rig, RIG_SILENT + 1);
-	rig_say(rig, node, "path %zu has temper %d", path + 1, rig->nodes[node].paths[path].temper);
+	rig->nodes[node].paths[path].pr_out_mode = (enum rig_pr_out_mode)choose(rig, RIG_SILENT + 1);
+	rig_trace(rig, node, "path %zu has temper %d", path + 1, rig->nodes[node].paths[path].pr_out_mode);
 }
 
 /*
  * Leave a probe key, as if a daemon had crashed while verifying this path. pathd registers no probe
  * key if other keys exist, so skip LUNs where it would also cover paths that are in use.
  */
-static void leave_mark(struct rig *rig, size_t node)
+static void leave_probe_key(struct rig *rig, size_t node)
 {
 	const size_t index = choose(rig, (uint32_t)rig->nodes[node].path_count);
 	const struct rig_path *path = &rig->nodes[node].paths[index];
@@ -336,10 +336,10 @@ static void leave_mark(struct rig *rig, size_t node)
 	rig_up(rig, node, index);
 	/* The first attempt receives the unit attention of the login. */
 	for (int i = 0; i < 2 && path->nexus != 0; i++)
-		sim_unit_change(&rig->unit, path->nexus, SCSI_PR_REGISTER, 0, 0,
-				reservation_mark((uint32_t)node, (uint8_t)choose(rig, 3)));
-	rig_say(rig, node, "path %zu has the key %016llx", index + 1,
-		(unsigned long long)sim_unit_key(&rig->unit, path->nexus));
+		sim_lun_pr_out(&rig->unit, path->nexus, SCSI_PR_REGISTER, 0, 0,
+				reservation_probe_key((uint32_t)node, (uint8_t)choose(rig, 3)));
+	rig_trace(rig, node, "path %zu has the key %016llx", index + 1,
+		(unsigned long long)sim_lun_key(&rig->unit, path->nexus));
 }
 
 static const struct kind {
@@ -348,24 +348,24 @@ static const struct kind {
 	/* optional; used for about one event in five */
 	void (*happen)(struct rig *rig, size_t node);
 } kinds[] = {
-	{ "kept keys", keep_keys, restart_unit },
-	{ "second cluster", make_stranger, NULL },
-	{ "twin", make_twin, NULL },
-	{ "cut list", NULL, crowd },
+	{ "kept keys", enable_aptpl, restart_lun },
+	{ "second cluster", use_foreign_cluster_id, NULL },
+	{ "twin", use_duplicate_id, NULL },
+	{ "cut list", NULL, toggle_filler_keys },
 	{ "other software", NULL, preempt },
-	{ "end of generation", end_generation, restart_unit },
-	{ "old disk", forget_backups, restore_disk },
-	{ "late commands", come_late, restart_unit },
-	{ "no attentions", hear_nothing, NULL },
-	{ "port groups", make_heads, NULL },
+	{ "end of generation", set_generation_near_wrap, restart_lun },
+	{ "old disk", clear_backups, restore_disk },
+	{ "late commands", enable_late_commands, restart_lun },
+	{ "no attentions", hide_unit_attentions, NULL },
+	{ "port groups", enable_port_groups, NULL },
 	{ "resets", NULL, reset },
 	{ "several at once", NULL, register_several },
-	{ "orders in a row", NULL, hurry },
-	{ "slow commands", come_slowly, reset },
+	{ "orders in a row", NULL, issue_two_requests },
+	{ "slow commands", enable_slow_commands, reset },
 	{ "new machine", keep_one_off, switch_on },
 	{ "crashes at each step", NULL, crash_soon },
-	{ "busy paths", NULL, change_temper },
-	{ "marks", NULL, leave_mark },
+	{ "busy paths", NULL, change_pr_out_mode },
+	{ "marks", NULL, leave_probe_key },
 };
 
 static const struct kind *chosen[KINDS_MAX];
@@ -383,16 +383,16 @@ void model_prepare(struct rig *rig)
 	}
 }
 
-void model_happen(struct rig *rig)
+void model_next_event(struct rig *rig)
 {
 	const size_t node = choose(rig, (uint32_t)rig->node_count);
 	const struct kind *kind = chosen[choose(rig, KINDS_MAX)];
 
-	give_turns(rig);
+	resume_waiting_fences(rig);
 	if (kind && kind->happen && choose(rig, 5) == 1)
 		kind->happen(rig, node);
 	else
-		happen_always(rig, node);
+		common_event(rig, node);
 }
 
 const char *model_kinds(void)

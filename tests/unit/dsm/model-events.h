@@ -11,7 +11,7 @@
 /** Choose the rare event kinds for this run. Call it after rig_start(), with ->choose() set. */
 void model_prepare(struct rig *rig);
 /** Generate the next event. */
-void model_happen(struct rig *rig);
+void model_next_event(struct rig *rig);
 /**
  * Return the names of the chosen kinds in static storage: "", or "second cluster, late commands".
  */

@@ -72,9 +72,9 @@ static void init_node(struct rig *rig, size_t index, size_t paths)
 		.check_interval_ms = 5000,
 		.command_timeout_ms = 20000,
 		.boot = "boot 1",
-		.checks_late = rig->unit.quirks & SIM_IDLE_ABORT,
+		.checks_at_execution = rig->unit.quirks & SIM_ABORT_IGNORED,
 		.keeps_sender = rig->unit.quirks & SIM_SENDER_STAYS,
-		.hides_kept = rig->unit.quirks & SIM_HIDES_KEPT,
+		.hides_aptpl_keys = rig->unit.quirks & SIM_HIDES_APTPL_KEYS,
 	};
 	node->path_count = paths;
 	for (size_t i = 0; i < paths; i++) {
@@ -93,18 +93,18 @@ void rig_start(struct rig *rig, uint32_t quirks, size_t nodes, size_t paths)
 	rig->now_ms = 1000;
 	rig->node_count = nodes;
 	rig->broken = NULL;
-	rig->heads = rig->crowded = false;
-	rig->trouble = rig->unclear = rig->late = rig->slow = rig->deaf = false;
+	rig->group_per_port = rig->crowded = false;
+	rig->trouble = rig->keys_ambiguous = rig->late = rig->slow = rig->deaf = false;
 	rig->trace = false;
 	rig->choose = choose_first;
 	memset(rig->plans, 0, sizeof(rig->plans));
-	memset(rig->stragglers, 0, sizeof(rig->stragglers));
-	sim_unit_init(&rig->unit, quirks);
+	memset(rig->late_commands, 0, sizeof(rig->late_commands));
+	sim_lun_init(&rig->unit, quirks);
 	for (size_t i = 0; i < nodes; i++)
 		init_node(rig, i, paths);
 }
 
-void rig_say(const struct rig *rig, size_t node, const char *format, ...)
+void rig_trace(const struct rig *rig, size_t node, const char *format, ...)
 {
 	va_list arguments;
 
@@ -118,7 +118,7 @@ void rig_say(const struct rig *rig, size_t node, const char *format, ...)
 }
 
 /* Most delays are short, but some are long enough to reorder events. */
-uint64_t rig_soon(struct rig *rig)
+uint64_t rig_choose_due_ms(struct rig *rig)
 {
 	static const uint16_t delays_ms[] = { 1, 2, 3, 5, 8, 40, 300, 1500 };
 
@@ -127,12 +127,12 @@ uint64_t rig_soon(struct rig *rig)
 
 /* ---- driving the state machine ---- */
 
-static void end_order(struct rig *rig, struct rig_node *node)
+static void complete_request(struct rig *rig, struct rig_node *node)
 {
 	const char *text;
 
 	node->result = dsm_reservation_result(node->machine, &text);
-	rig_say(rig, (size_t)(node - rig->nodes), "order ended with %d: %s", node->result, text);
+	rig_trace(rig, (size_t)(node - rig->nodes), "order ended with %d: %s", node->result, text);
 	rig_check_done(rig, node);
 	node->done = true;
 }
@@ -148,31 +148,31 @@ void rig_feed(struct rig *rig, struct rig_node *node, struct dsm_reservation_eve
 	note_wake(node);
 	dsm_reservation_view(node->machine, &view);
 	if (todo & DSM_RESERVATION_DO_LOG) {
-		rig_say(rig, (size_t)(node - rig->nodes), "is %s: %s",
+		rig_trace(rig, (size_t)(node - rig->nodes), "is %s: %s",
 			dsm_reservation_state_name(view.state), view.reason);
 		rig_check_state(rig, node);
 	}
-	rig_check_gate(rig, node, todo & DSM_RESERVATION_DO_GATE);
+	rig_check_io_permission(rig, node, todo & DSM_RESERVATION_DO_GATE);
 	if (todo & DSM_RESERVATION_DO_STORE) {
 		if (node->storing)
-			rig_break(rig, node, "two records at once are to be stored");
+			rig_report_violation(rig, node, "two records at once are to be stored");
 		node->store = *view.record;
-		rig_say(rig, (size_t)(node - rig->nodes), "stores intent %d%s, %u doubts, generation %u", view.record->intent,
+		rig_trace(rig, (size_t)(node - rig->nodes), "stores intent %d%s, %u doubts, generation %u", view.record->intent,
 			view.record->confirmed ? ", confirmed" : "", view.record->doubts, view.record->generation);
 		node->storing = true;
-		node->stored_at_ms = rig_soon(rig) + node->disk_ms;
+		node->stored_at_ms = rig_choose_due_ms(rig) + node->disk_ms;
 	}
 	if (todo & DSM_RESERVATION_DO_DONE)
-		end_order(rig, node);
+		complete_request(rig, node);
 	if (todo & DSM_RESERVATION_DO_SEND)
 		rig_send(rig, node);
 	if ((todo & DSM_RESERVATION_DO_DONE) && node->has_next) {
 		node->has_next = false;
-		rig_order(rig, (size_t)(node - rig->nodes), &node->next_order);
+		rig_request(rig, (size_t)(node - rig->nodes), &node->next_request);
 	}
 }
 
-static void end_store(struct rig *rig, struct rig_node *node)
+static void complete_store(struct rig *rig, struct rig_node *node)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_STORED,
@@ -189,7 +189,7 @@ static void end_store(struct rig *rig, struct rig_node *node)
 
 /* ---- paths ---- */
 
-static void suspect(struct rig *rig, struct rig_node *node, const struct rig_path *path)
+static void report_preempted(struct rig *rig, struct rig_node *node, const struct rig_path *path)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_SUSPECT,
@@ -200,7 +200,7 @@ static void suspect(struct rig *rig, struct rig_node *node, const struct rig_pat
 	rig_feed(rig, node, &event);
 }
 
-static void announce(struct rig *rig, struct rig_node *node, const struct rig_path *path)
+static void report_path_up(struct rig *rig, struct rig_node *node, const struct rig_path *path)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_PATH_UP,
@@ -210,7 +210,7 @@ static void announce(struct rig *rig, struct rig_node *node, const struct rig_pa
 			.initiator = path->port.initiator,
 			.has_relative_port = true,
 			.relative_port = path->port.relative_port,
-			.has_port_group = rig->heads,
+			.has_port_group = rig->group_per_port,
 			.port_group = path->port.relative_port,
 		},
 	};
@@ -226,20 +226,20 @@ void rig_up(struct rig *rig, size_t index, size_t path_index)
 	const struct sim_command command = { .cdb = ready };
 	struct rig_node *node = &rig->nodes[index];
 	struct rig_path *path = &node->paths[path_index];
-	struct sim_answer answer;
+	struct sim_response answer;
 	bool preempted = false;
 
 	if (path->nexus != 0 || !node->running)
 		return;
-	rig_say(rig, index, "path %u comes up", path->id);
-	path->nexus = sim_unit_login(&rig->unit, &path->port);
+	rig_trace(rig, index, "path %u comes up", path->id);
+	path->nexus = sim_lun_login(&rig->unit, &path->port);
 	/* Path initialization consumes the pending unit attentions first. */
-	while (sim_unit_execute(&rig->unit, path->nexus, &command, &answer) &&
+	while (sim_lun_execute(&rig->unit, path->nexus, &command, &answer) &&
 	       answer.status != SCSI_GOOD)
 		preempted |= answer.code == 0x2a03 || answer.code == 0x2a05;
 	if (preempted)
-		suspect(rig, node, path);
-	announce(rig, node, path);
+		report_preempted(rig, node, path);
+	report_path_up(rig, node, path);
 }
 
 void rig_down(struct rig *rig, size_t index, size_t path_index)
@@ -254,26 +254,26 @@ void rig_down(struct rig *rig, size_t index, size_t path_index)
 
 	if (nexus == 0)
 		return;
-	rig_say(rig, index, "path %u goes down", path->id);
+	rig_trace(rig, index, "path %u goes down", path->id);
 	path->nexus = 0;
 	path->admitted = false;
 	if (node->running) {
-		rig_cut(rig, node, nexus);
+		rig_lose_command(rig, node, nexus);
 		rig_feed(rig, node, &event);
 	}
 	/* If the target does not notice the disconnect, writes in flight may still arrive. */
 	if (rig->choose(rig->owner, 2) == 0)
-		sim_unit_logout(&rig->unit, nexus);
+		sim_lun_logout(&rig->unit, nexus);
 }
 
 void rig_power_cycle(struct rig *rig)
 {
-	rig_say(rig, 0, "and all others: the unit restarts");
-	sim_unit_power_cycle(&rig->unit);
+	rig_trace(rig, 0, "and all others: the unit restarts");
+	sim_lun_power_cycle(&rig->unit);
 	for (size_t i = 0; i < rig->node_count; i++) {
 		if (!rig->unit.aptpl)
 			rig_note_power_loss(&rig->nodes[i]);
-		else if (rig->unit.quirks & SIM_HIDES_KEPT)
+		else if (rig->unit.quirks & SIM_HIDES_APTPL_KEYS)
 			rig->nodes[i].robbed = true;
 		for (size_t k = 0; k < rig->nodes[i].path_count; k++)
 			rig_down(rig, i, k);
@@ -288,9 +288,9 @@ void rig_crash(struct rig *rig, size_t index, bool sessions_stay)
 
 	if (!node->running)
 		return;
-	rig_say(rig, index, "daemon crashes, sessions %s", sessions_stay ? "stay" : "end");
+	rig_trace(rig, index, "daemon crashes, sessions %s", sessions_stay ? "stay" : "end");
 	node->running = false;
-	rig_cut(rig, node, 0);
+	rig_lose_command(rig, node, 0);
 	if (node->storing && node->disk_error == 0 && rig->choose(rig->owner, 2) == 0) {
 		node->disk = node->store;
 		node->has_disk = true;
@@ -308,39 +308,39 @@ void rig_restart(struct rig *rig, size_t index, const char *boot)
 
 	if (node->running || node->absent)
 		return;
-	rig_say(rig, index, "daemon starts again");
+	rig_trace(rig, index, "daemon starts again");
 	if (boot[0] != '\0')
 		node->config.boot = boot;
 	rig_note_restart(node, boot[0] != '\0');
 	init_machine(rig, node);
-	rig_check_gate(rig, node, true);
+	rig_check_io_permission(rig, node, true);
 	for (size_t i = 0; i < node->path_count; i++) {
 		if (node->paths[i].nexus != 0)
-			announce(rig, node, &node->paths[i]);
+			report_path_up(rig, node, &node->paths[i]);
 	}
 }
 
-bool rig_order(struct rig *rig, size_t index, const struct dsm_reservation_order *order)
+bool rig_request(struct rig *rig, size_t index, const struct dsm_reservation_request *order)
 {
 	struct rig_node *node = &rig->nodes[index];
 	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_ORDER,
+		.kind = DSM_RESERVATION_REQUEST,
 		.order = order,
 	};
 
-	if (!node->running || dsm_reservation_ordered(node->machine))
+	if (!node->running || dsm_reservation_has_request(node->machine))
 		return false;
-	rig_say(rig, index, "is told %d, key %016" PRIx64, order->verb, order->key);
+	rig_trace(rig, index, "is told %d, key %016" PRIx64, order->verb, order->key);
 	node->order = *order;
 	node->done = false;
-	rig_note_order(rig, node);
+	rig_note_request(rig, node);
 	rig_feed(rig, node, &event);
 	return true;
 }
 
-void rig_go(struct rig *rig, size_t index, int error)
+void rig_proceed(struct rig *rig, size_t index, int error)
 {
-	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_GO, .error = error };
+	struct dsm_reservation_event event = { .kind = DSM_RESERVATION_PROCEED, .error = error };
 
 	if (rig->nodes[index].running)
 		rig_feed(rig, &rig->nodes[index], &event);
@@ -360,11 +360,11 @@ size_t rig_registrations(const struct rig *rig, size_t node)
 
 	for (size_t i = 0; i < rig->unit.registration_count; i++)
 		count += rig->unit.registrations[i].port.initiator == names[node] &&
-			 !reservation_key_is_mark(rig->unit.registrations[i].key);
+			 !reservation_key_is_probe(rig->unit.registrations[i].key);
 	return count;
 }
 
-uint64_t rig_key_there(const struct rig *rig, size_t node)
+uint64_t rig_registered_key(const struct rig *rig, size_t node)
 {
 	for (size_t i = 0; i < rig->unit.registration_count; i++)
 		if (rig->unit.registrations[i].port.initiator == names[node])
@@ -382,7 +382,7 @@ enum dsm_reservation_state rig_state(const struct rig *rig, size_t node)
 
 /* ---- time ---- */
 
-enum due { DUE_NOTHING, DUE_COMMAND, DUE_STORE, DUE_TICK, DUE_WRITE, DUE_STRAGGLER };
+enum due { DUE_NOTHING, DUE_COMMAND, DUE_STORE, DUE_TICK, DUE_WRITE, DUE_LATE_COMMAND };
 
 struct next {
 	uint64_t at_ms;
@@ -391,7 +391,7 @@ struct next {
 	void *what; /* the write or the late command */
 };
 
-static void sooner(struct next *next, uint64_t at_ms, enum due due, struct rig_node *node,
+static void keep_earliest(struct next *next, uint64_t at_ms, enum due due, struct rig_node *node,
 		   void *what)
 {
 	if (at_ms < next->at_ms)
@@ -402,38 +402,38 @@ static struct next find_next(struct rig *rig, uint64_t until_ms)
 {
 	struct next next = { .at_ms = until_ms + 1 };
 
-	for (size_t i = 0; i < ARRAY_SIZE(rig->stragglers); i++)
-		if (rig->stragglers[i].at_ms != 0)
-			sooner(&next, rig->stragglers[i].at_ms, DUE_STRAGGLER, NULL,
-			       &rig->stragglers[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(rig->late_commands); i++)
+		if (rig->late_commands[i].at_ms != 0)
+			keep_earliest(&next, rig->late_commands[i].at_ms, DUE_LATE_COMMAND, NULL,
+			       &rig->late_commands[i]);
 	for (size_t i = 0; i < rig->node_count; i++) {
 		struct rig_node *node = &rig->nodes[i];
 
 		for (size_t k = 0; k < RIG_WRITES_MAX; k++) {
 			if (node->writes[k].phase != RIG_FREE)
-				sooner(&next, node->writes[k].at_ms, DUE_WRITE, node,
+				keep_earliest(&next, node->writes[k].at_ms, DUE_WRITE, node,
 				       &node->writes[k]);
 		}
 		if (!node->running)
 			continue;
 		if (node->flight.phase != RIG_IDLE)
-			sooner(&next, node->flight.at_ms, DUE_COMMAND, node, NULL);
+			keep_earliest(&next, node->flight.at_ms, DUE_COMMAND, node, NULL);
 		if (node->storing)
-			sooner(&next, node->stored_at_ms, DUE_STORE, node, NULL);
-		sooner(&next, node->wake_ms, DUE_TICK, node, NULL);
+			keep_earliest(&next, node->stored_at_ms, DUE_STORE, node, NULL);
+		keep_earliest(&next, node->wake_ms, DUE_TICK, node, NULL);
 	}
 	return next;
 }
 
 /* A tick that requests another tick immediately would make the daemon spin. */
-static void look_at_wake(struct rig *rig, const struct rig_node *node)
+static void check_wake_time(struct rig *rig, const struct rig_node *node)
 {
 	if (node->wake_ms <= rig->now_ms)
 		rig->broken = "a tick wants another one at once";
 }
 
 /* When ->steps_left reaches 0, crash the daemon mid-operation and restart it immediately. */
-static void count_down(struct rig *rig, struct rig_node *node)
+static void count_down_to_crash(struct rig *rig, struct rig_node *node)
 {
 	const size_t index = (size_t)(node - rig->nodes);
 
@@ -463,21 +463,21 @@ void rig_run(struct rig *rig, uint64_t ms)
 			rig_on_command(rig, next.node);
 			break;
 		case DUE_STORE:
-			end_store(rig, next.node);
+			complete_store(rig, next.node);
 			break;
 		case DUE_TICK:
 			rig_feed(rig, next.node, &tick);
-			look_at_wake(rig, next.node);
+			check_wake_time(rig, next.node);
 			break;
 		case DUE_WRITE:
 			rig_on_write(rig, next.node, next.what);
 			break;
-		case DUE_STRAGGLER:
-			rig_on_straggler(rig, next.what);
+		case DUE_LATE_COMMAND:
+			rig_on_late_command(rig, next.what);
 			break;
 		}
 		if (next.node)
-			count_down(rig, next.node);
+			count_down_to_crash(rig, next.node);
 	}
 	if (!rig->broken)
 		rig->now_ms = until_ms;

@@ -17,7 +17,7 @@
 #define RIG_PATHS_MAX 3
 #define RIG_WRITES_MAX 3
 #define RIG_PLANS_MAX 4
-#define RIG_STRAGGLERS_MAX 4
+#define RIG_LATE_COMMANDS_MAX 4
 #define RIG_CLUSTER 0xaabbccccbbaa
 
 /** Return the key of node @index (from 0): its initial key, or with @second the one for a rekey. */
@@ -31,7 +31,7 @@ enum rig_fate {
 	RIG_DELIVERED,
 	RIG_REPLY_LOST, /* executed, but the response times out */
 	RIG_LOST,       /* not executed, and times out */
-	RIG_ANSWERED,   /* not executed, but gets the planned response */
+	RIG_INJECTED,   /* not executed, but gets the planned response */
 };
 
 /** Error injection for the next commands of one kind. */
@@ -42,23 +42,23 @@ struct rig_plan {
 	uint8_t opcode;
 	uint8_t action;
 	uint32_t path_id; /* 0: any */
-	struct sim_answer answer;
+	struct sim_response answer;
 };
 
 /** How a connected path responds to every PERSISTENT RESERVE OUT. */
-enum rig_temper { RIG_WILLING, RIG_BUSY, RIG_FULL, RIG_SILENT };
+enum rig_pr_out_mode { RIG_NORMAL, RIG_BUSY, RIG_FULL, RIG_SILENT };
 
 struct rig_path {
 	uint32_t id;
 	struct sim_port port;
 	uint32_t nexus; /* login number; 0: the path is down */
 	bool admitted;  /* enabled for I/O, as the state machine last reported */
-	enum rig_temper temper;
+	enum rig_pr_out_mode pr_out_mode;
 };
 
 /** The outstanding command of a state machine. */
 struct rig_flight {
-	enum { RIG_IDLE, RIG_SENT, RIG_ANSWERING } phase;
+	enum { RIG_IDLE, RIG_SENT, RIG_RESPONDING } phase;
 	uint64_t at_ms; /* start of the next phase */
 	uint64_t timeout_at_ms;
 	enum rig_fate fate;
@@ -71,7 +71,7 @@ struct rig_flight {
 };
 
 /** A command whose connection failed in flight, and which the LUN may still execute later. */
-struct rig_straggler {
+struct rig_late_command {
 	uint64_t at_ms; /* execution time; 0: unused entry */
 	uint32_t nexus;
 	size_t node;
@@ -104,16 +104,16 @@ struct rig_node {
 	struct rig_write writes[RIG_WRITES_MAX];
 	bool joined;     /* last reported state, ignoring JOINING and UNKNOWN */
 	bool robbed;     /* another node or the LUN removed a key of this node */
-	bool strayed;    /* the node or its key was temporarily absent */
-	bool unsure;     /* it cannot know which of its registrations exist */
+	bool was_absent;    /* the node or its key was temporarily absent */
+	bool keys_uncertain;     /* it cannot know which of its registrations exist */
 	bool preempted;  /* its last key was preempted, and it has not been readmitted */
 	uint64_t preempted_ms;
 	bool fenced;     /* preempted, and a fence request has reported success */
-	bool warned;     /* preempted, and the LUN has notified it */
+	bool preempt_notified;     /* preempted, and the LUN has notified it */
 	bool forgotten;  /* preempted, and then the LUN lost all keys */
-	bool favoured;   /* another program on it may have made it the holder */
-	struct dsm_reservation_order order;
-	struct dsm_reservation_order next_order; /* starts when ->order completes */
+	bool maybe_made_holder;   /* another program on it may have made it the holder */
+	struct dsm_reservation_request order;
+	struct dsm_reservation_request next_request; /* starts when ->order completes */
 	bool has_next;
 	bool absent;     /* not powered on yet */
 	bool outdated;   /* ->disk was restored from an old backup */
@@ -122,21 +122,21 @@ struct rig_node {
 	int result;
 	uint32_t commands, changes; /* commands sent; PERSISTENT RESERVE OUT among them */
 	uint32_t blocks; /* blocks written to the medium */
-	uint64_t looked_ms; /* time of its last READ KEYS */
-	uint64_t came_ms;   /* when it last went from no registration to one */
+	uint64_t read_keys_ms; /* time of its last READ KEYS */
+	uint64_t first_key_ms;   /* when it last went from no registration to one */
 	struct rig_flight flight;
 };
 
 struct rig {
 	uint64_t now_ms;
-	struct sim_unit unit;
+	struct sim_lun unit;
 	struct rig_node nodes[RIG_NODES_MAX];
 	size_t node_count;
 	struct rig_plan plans[RIG_PLANS_MAX];
-	bool heads;   /* each target port is a separate port group */
-	struct rig_straggler stragglers[RIG_STRAGGLERS_MAX];
+	bool group_per_port;   /* each target port is a separate port group */
+	struct rig_late_command late_commands[RIG_LATE_COMMANDS_MAX];
 	bool trouble; /* ->choose() may also lose commands or fail them */
-	bool unclear; /* keys are ambiguous: duplicate IDs, truncated lists, old records, APTPL */
+	bool keys_ambiguous; /* keys are ambiguous: duplicate IDs, truncated lists, old records, APTPL */
 	bool crowded; /* the key list was truncated at times, which hides a missing key */
 	bool late;    /* a command lost with its connection may be executed later */
 	bool slow;    /* a command that times out may be executed long after it was sent */
@@ -146,7 +146,7 @@ struct rig {
 	uint32_t (*choose)(void *owner, uint32_t count);
 	void *owner;
 	const char *broken; /* the violated invariant; NULL: none so far */
-	size_t culprit;     /* index of the node that violated it */
+	size_t failed_node;     /* index of the node that violated it */
 };
 
 /** Allocate the fixture and its state machines. It can be reused with rig_start(). */
@@ -167,9 +167,9 @@ void rig_crash(struct rig *rig, size_t node, bool sessions_stay);
 /** Restart the daemon from its stored record. @boot is the new boot ID, or "" without a reboot. */
 void rig_restart(struct rig *rig, size_t node, const char *boot);
 /** Start a request. Returns false if another one is running or the daemon is down. */
-bool rig_order(struct rig *rig, size_t node, const struct dsm_reservation_order *order);
+bool rig_request(struct rig *rig, size_t node, const struct dsm_reservation_request *order);
 /** Let a request with ->await_proceed continue, or cancel it with @error. */
-void rig_go(struct rig *rig, size_t node, int error);
+void rig_proceed(struct rig *rig, size_t node, int error);
 void rig_configure(struct rig *rig, size_t node);
 /** Write a block through one of the enabled paths. Returns false if that is not possible. */
 bool rig_write(struct rig *rig, size_t node);
@@ -182,7 +182,7 @@ void rig_plan(struct rig *rig, const struct rig_plan *plan);
 void rig_run(struct rig *rig, uint64_t ms);
 
 /** Print a line if ->trace is set. */
-__attribute__((format(printf, 3, 4))) void rig_say(const struct rig *rig, size_t node,
+__attribute__((format(printf, 3, 4))) void rig_trace(const struct rig *rig, size_t node,
 						   const char *format, ...);
 
 /** Simulate another program that preempts @victim through a registered path of @node. */
@@ -191,6 +191,6 @@ void rig_preempt(struct rig *rig, size_t node, size_t victim);
 /** Return the number of registrations that @node has on the LUN. */
 size_t rig_registrations(const struct rig *rig, size_t node);
 /** Return the key of one of these registrations, or 0 if there is none. */
-uint64_t rig_key_there(const struct rig *rig, size_t node);
+uint64_t rig_registered_key(const struct rig *rig, size_t node);
 
 enum dsm_reservation_state rig_state(const struct rig *rig, size_t node);

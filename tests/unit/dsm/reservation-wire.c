@@ -18,14 +18,14 @@ static struct rig_path *path_of(struct rig_node *node, uint32_t path_id)
 
 /* ---- commands of the state machine ---- */
 
-static void say_command(const struct rig *rig, const struct rig_node *node, const char *what)
+static void trace_command(const struct rig *rig, const struct rig_node *node, const char *what)
 {
 	const struct rig_flight *flight = &node->flight;
 	const uint8_t *cdb = flight->command.cdb;
 	const uint8_t *data = flight->command.data_out;
 
 	if (rig->trace)
-		rig_say(rig, (size_t)(node - rig->nodes),
+		rig_trace(rig, (size_t)(node - rig->nodes),
 			"%s%s %02x/%02x %016" PRIx64 " %016" PRIx64
 			" on path %u: %u/%02x %x/%02x/%02x",
 			what, flight->command.reset ? " reset" : "", cdb[0], cdb[1], get_be64(data),
@@ -58,7 +58,7 @@ void rig_plan(struct rig *rig, const struct rig_plan *plan)
 	rig->broken = "too many plans";
 }
 
-static void set_outcome(struct rig_flight *flight, const struct sim_answer *answer)
+static void set_outcome(struct rig_flight *flight, const struct sim_response *answer)
 {
 	flight->outcome = (struct dsm_outcome){
 		.command = DSM_COMMAND_STATE,
@@ -74,9 +74,9 @@ static void set_outcome(struct rig_flight *flight, const struct sim_answer *answ
 }
 
 /* Choose one of the transient errors that LUNs return. */
-static void choose_answer(struct rig *rig, struct rig_flight *flight)
+static void choose_transient_error(struct rig *rig, struct rig_flight *flight)
 {
-	static const struct sim_answer answers[] = {
+	static const struct sim_response answers[] = {
 		{ .status = SCSI_BUSY },
 		{ .status = SCSI_CHECK_CONDITION, .key = 2, .code = 0x0401 },
 		{ .status = SCSI_CHECK_CONDITION, .key = 2, .code = 0x0800 },
@@ -88,14 +88,14 @@ static void choose_answer(struct rig *rig, struct rig_flight *flight)
 }
 
 /* The path works, but does not accept PERSISTENT RESERVE OUT. */
-static void refuse(struct rig_flight *flight, enum rig_temper temper)
+static void refuse(struct rig_flight *flight, enum rig_pr_out_mode pr_out_mode)
 {
-	flight->fate = temper == RIG_SILENT ? RIG_LOST : RIG_ANSWERED;
-	set_outcome(flight, &(struct sim_answer){
-				    .status = temper == RIG_BUSY ? SCSI_BUSY : SCSI_TASK_SET_FULL });
+	flight->fate = pr_out_mode == RIG_SILENT ? RIG_LOST : RIG_INJECTED;
+	set_outcome(flight, &(struct sim_response){
+				    .status = pr_out_mode == RIG_BUSY ? SCSI_BUSY : SCSI_TASK_SET_FULL });
 }
 
-static void choose_fate(struct rig *rig, struct rig_flight *flight, enum rig_temper temper)
+static void choose_fate(struct rig *rig, struct rig_flight *flight, enum rig_pr_out_mode pr_out_mode)
 {
 	struct rig_plan *plan = find_plan(rig, &flight->command);
 
@@ -104,12 +104,12 @@ static void choose_fate(struct rig *rig, struct rig_flight *flight, enum rig_tem
 		plan->times--;
 		flight->fate = plan->fate;
 		set_outcome(flight, &plan->answer);
-	} else if (temper != RIG_WILLING && flight->command.data_out_length > 0) {
-		refuse(flight, temper);
+	} else if (pr_out_mode != RIG_NORMAL && flight->command.data_out_length > 0) {
+		refuse(flight, pr_out_mode);
 	} else if (rig->trouble && rig->choose(rig->owner, 16) == 1) {
 		flight->fate = (enum rig_fate)(RIG_REPLY_LOST + rig->choose(rig->owner, 3));
-		if (flight->fate == RIG_ANSWERED)
-			choose_answer(rig, flight);
+		if (flight->fate == RIG_INJECTED)
+			choose_transient_error(rig, flight);
 	}
 }
 
@@ -120,7 +120,7 @@ void rig_send(struct rig *rig, struct rig_node *node)
 	struct rig_flight *flight = &node->flight;
 
 	if (flight->phase != RIG_IDLE || !path) {
-		rig_break(rig, node, "a second command, or one for a path that is not there");
+		rig_report_violation(rig, node, "a second command, or one for a path that is not there");
 		return;
 	}
 	node->commands++;
@@ -130,11 +130,11 @@ void rig_send(struct rig *rig, struct rig_node *node)
 	flight->data_length = 0;
 	flight->delayed = false;
 	flight->timeout_at_ms = rig->now_ms + command->timeout_ms;
-	flight->at_ms = rig_soon(rig);
+	flight->at_ms = rig_choose_due_ms(rig);
 	flight->phase = RIG_SENT;
-	choose_fate(rig, flight, path->temper);
+	choose_fate(rig, flight, path->pr_out_mode);
 	if (path->nexus == 0) {
-		flight->phase = RIG_ANSWERING;
+		flight->phase = RIG_RESPONDING;
 		flight->outcome = (struct dsm_outcome){ .transport = DSM_TRANSPORT_NO_CONNECTION };
 	}
 }
@@ -149,29 +149,29 @@ static bool execute(struct rig *rig, struct rig_node *node)
 		.data_out_length = flight->command.data_out_length,
 		.data_in = flight->data,
 	};
-	struct sim_answer answer = { .status = SCSI_GOOD };
-	struct rig_census before;
+	struct sim_response answer = { .status = SCSI_GOOD };
+	struct rig_key_counts before;
 
 	if (command.data_out_length > 0)
 		before = rig_count(rig);
 	if (flight->command.reset) {
-		if (!sim_unit_reset(&rig->unit, flight->nexus))
+		if (!sim_lun_reset(&rig->unit, flight->nexus))
 			return false;
-	} else if (!sim_unit_execute(&rig->unit, flight->nexus, &command, &answer)) {
+	} else if (!sim_lun_execute(&rig->unit, flight->nexus, &command, &answer)) {
 		return false;
 	}
 	if (command.data_out_length > 0)
-		rig_check_victims(rig, node, &before);
+		rig_check_removed_keys(rig, node, &before);
 	else if (command.cdb[0] == SCSI_PERSISTENT_RESERVE_IN && command.cdb[1] == SCSI_PR_READ_KEYS)
-		node->looked_ms = rig->now_ms;
+		node->read_keys_ms = rig->now_ms;
 	set_outcome(flight, &answer);
 	flight->data_length = answer.data_length;
-	say_command(rig, node, "executed");
+	trace_command(rig, node, "executed");
 	return true;
 }
 
 /* Delay the execution until after other nodes' commands, but not beyond the timeout and abort. */
-static bool has_time(struct rig *rig, struct rig_flight *flight)
+static bool delay_execution(struct rig *rig, struct rig_flight *flight)
 {
 	if (!rig->slow || flight->fate != RIG_REPLY_LOST || flight->delayed ||
 	    rig->now_ms >= flight->timeout_at_ms)
@@ -185,20 +185,20 @@ static bool has_time(struct rig *rig, struct rig_flight *flight)
 static void arrive(struct rig *rig, struct rig_node *node)
 {
 	struct rig_flight *flight = &node->flight;
-	bool answered = flight->fate == RIG_ANSWERED;
+	bool answered = flight->fate == RIG_INJECTED;
 
 	/* SYNCHRONIZE CACHE waits for the accepted writes. */
 	if (flight->command.cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 && !answered &&
-	    rig->now_ms < flight->timeout_at_ms && sim_unit_is_writing(&rig->unit)) {
+	    rig->now_ms < flight->timeout_at_ms && sim_lun_is_writing(&rig->unit)) {
 		flight->at_ms = rig->now_ms + 1;
 		return;
 	}
-	if (has_time(rig, flight))
+	if (delay_execution(rig, flight))
 		return;
 	if (flight->fate == RIG_DELIVERED || flight->fate == RIG_REPLY_LOST)
 		answered = execute(rig, node) && flight->fate == RIG_DELIVERED;
-	flight->phase = RIG_ANSWERING;
-	flight->at_ms = answered ? rig_soon(rig) : flight->timeout_at_ms;
+	flight->phase = RIG_RESPONDING;
+	flight->at_ms = answered ? rig_choose_due_ms(rig) : flight->timeout_at_ms;
 	if (!answered)
 		flight->outcome = (struct dsm_outcome){ .transport = DSM_TRANSPORT_TIMEOUT };
 }
@@ -207,7 +207,7 @@ static void answer(struct rig *rig, struct rig_node *node)
 {
 	struct rig_flight *flight = &node->flight;
 	struct dsm_reservation_event event = {
-		.kind = DSM_RESERVATION_ANSWER,
+		.kind = DSM_RESERVATION_RESPONSE,
 		.path = { .id = flight->command.path_id },
 		.outcome = flight->outcome,
 		.data = flight->data,
@@ -215,8 +215,8 @@ static void answer(struct rig *rig, struct rig_node *node)
 	};
 
 	flight->phase = RIG_IDLE;
-	rig_note_answer(rig, node);
-	say_command(rig, node, "answered");
+	rig_note_response(rig, node);
+	trace_command(rig, node, "answered");
 	rig_feed(rig, node, &event);
 }
 
@@ -228,12 +228,12 @@ void rig_on_command(struct rig *rig, struct rig_node *node)
 		answer(rig, node);
 }
 
-static void stay_behind(struct rig *rig, const struct rig_node *node)
+static void queue_late_command(struct rig *rig, const struct rig_node *node)
 {
-	for (size_t i = 0; i < RIG_STRAGGLERS_MAX; i++) {
-		if (rig->stragglers[i].at_ms != 0)
+	for (size_t i = 0; i < RIG_LATE_COMMANDS_MAX; i++) {
+		if (rig->late_commands[i].at_ms != 0)
 			continue;
-		rig->stragglers[i] = (struct rig_straggler){
+		rig->late_commands[i] = (struct rig_late_command){
 			.at_ms = rig->now_ms + 1 + rig->choose(rig->owner, 8000),
 			.nexus = node->flight.nexus,
 			.node = (size_t)(node - rig->nodes),
@@ -244,33 +244,33 @@ static void stay_behind(struct rig *rig, const struct rig_node *node)
 }
 
 /* Execute a late command and discard its response. */
-void rig_on_straggler(struct rig *rig, struct rig_straggler *straggler)
+void rig_on_late_command(struct rig *rig, struct rig_late_command *late_command)
 {
-	const struct dsm_reservation_command *command = &straggler->command;
-	struct rig_node *node = &rig->nodes[straggler->node];
-	const struct rig_census before = rig_count(rig);
+	const struct dsm_reservation_command *command = &late_command->command;
+	struct rig_node *node = &rig->nodes[late_command->node];
+	const struct rig_key_counts before = rig_count(rig);
 	uint8_t data[SCSI_PR_IN_MAX];
-	struct sim_answer answer;
+	struct sim_response answer;
 
-	straggler->at_ms = 0;
+	late_command->at_ms = 0;
 	if (command->reset) {
-		sim_unit_reset(&rig->unit, straggler->nexus);
+		sim_lun_reset(&rig->unit, late_command->nexus);
 		return;
 	}
 	if (command->data_out_length == 0 ||
-	    !sim_unit_execute(&rig->unit, straggler->nexus,
+	    !sim_lun_execute(&rig->unit, late_command->nexus,
 			      &(struct sim_command){ command->cdb, command->data_out,
 						     command->data_out_length, data },
 			      &answer))
 		return;
-	rig_say(rig, straggler->node, "late comes %02x/%02x %016" PRIx64 " %016" PRIx64 ": %02x",
+	rig_trace(rig, late_command->node, "late comes %02x/%02x %016" PRIx64 " %016" PRIx64 ": %02x",
 		command->cdb[0], command->cdb[1], get_be64(command->data_out),
 		get_be64(command->data_out + 8), answer.status);
-	rig_note_straggler(rig, node, straggler->nexus, &before);
-	rig_check_victims(rig, node, &before);
+	rig_note_late_command(rig, node, late_command->nexus, &before);
+	rig_check_removed_keys(rig, node, &before);
 }
 
-void rig_cut(struct rig *rig, struct rig_node *node, uint32_t nexus)
+void rig_lose_command(struct rig *rig, struct rig_node *node, uint32_t nexus)
 {
 	struct rig_flight *flight = &node->flight;
 
@@ -279,7 +279,7 @@ void rig_cut(struct rig *rig, struct rig_node *node, uint32_t nexus)
 	if (flight->phase == RIG_SENT && flight->fate != RIG_LOST && rig->choose(rig->owner, 2))
 		execute(rig, node);
 	else if (flight->phase == RIG_SENT && flight->fate != RIG_LOST && rig->late)
-		stay_behind(rig, node);
+		queue_late_command(rig, node);
 	flight->outcome = (struct dsm_outcome){ .transport = DSM_TRANSPORT_LOST };
 	flight->data_length = 0;
 	if (node->running)
@@ -291,23 +291,23 @@ void rig_cut(struct rig *rig, struct rig_node *node, uint32_t nexus)
 void rig_preempt(struct rig *rig, size_t by, size_t victim)
 {
 	struct rig_node *node = &rig->nodes[by];
-	const struct rig_census before = rig_count(rig);
-	const uint64_t key = rig_key_there(rig, victim);
+	const struct rig_key_counts before = rig_count(rig);
+	const uint64_t key = rig_registered_key(rig, victim);
 
 	for (size_t i = 0; i < node->path_count && key != 0; i++) {
 		const uint64_t own = node->paths[i].nexus == 0
 					     ? 0
-					     : sim_unit_key(&rig->unit, node->paths[i].nexus);
+					     : sim_lun_key(&rig->unit, node->paths[i].nexus);
 
 		if (own == 0 || reservation_key_owner(key, own) != RESERVATION_KEY_PEER)
 			continue;
-		rig_say(rig, by, "another program preempts %016" PRIx64, key);
-		node->favoured = true;
+		rig_trace(rig, by, "another program preempts %016" PRIx64, key);
+		node->maybe_made_holder = true;
 		/* Retry after a unit attention. */
-		while (sim_unit_change(&rig->unit, node->paths[i].nexus, SCSI_PR_PREEMPT,
+		while (sim_lun_pr_out(&rig->unit, node->paths[i].nexus, SCSI_PR_PREEMPT,
 				       rig->unit.type, own, key) >> 16 == SCSI_KEY_UNIT_ATTENTION)
 			;
-		rig_check_victims(rig, node, &before);
+		rig_check_removed_keys(rig, node, &before);
 		return;
 	}
 }
@@ -332,7 +332,7 @@ bool rig_write(struct rig *rig, size_t index)
 		rig_check_write(rig, node, path);
 		*write = (struct rig_write){
 			.phase = RIG_WRITE_SENT,
-			.at_ms = rig_soon(rig),
+			.at_ms = rig_choose_due_ms(rig),
 			.path_id = path->id,
 			.nexus = path->nexus,
 		};
@@ -342,7 +342,7 @@ bool rig_write(struct rig *rig, size_t index)
 }
 
 static void on_write_refused(struct rig *rig, struct rig_node *node, const struct rig_write *write,
-			     const struct sim_answer *answer)
+			     const struct sim_response *answer)
 {
 	struct dsm_reservation_event event = {
 		.kind = DSM_RESERVATION_SUSPECT,
@@ -360,22 +360,22 @@ void rig_on_write(struct rig *rig, struct rig_node *node, struct rig_write *writ
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const struct sim_command command = { .cdb = cdb };
 	const struct rig_write sent = *write;
-	const struct sim_nexus *nexus = sim_unit_nexus(&rig->unit, sent.nexus);
-	struct sim_answer answer;
+	const struct sim_nexus *nexus = sim_lun_nexus(&rig->unit, sent.nexus);
+	struct sim_response answer;
 
 	write->phase = RIG_FREE;
 	if (sent.phase == RIG_WRITE_ACCEPTED) {
 		if (!nexus || nexus->aborts != sent.aborts ||
-		    !sim_unit_land(&rig->unit, sent.nexus))
+		    !sim_lun_commit_write(&rig->unit, sent.nexus))
 			return;
 		node->blocks++;
 		if (node->fenced)
-			rig_break(rig, node, "a fenced node has changed a block");
+			rig_report_violation(rig, node, "a fenced node has changed a block");
 		return;
 	}
 	scsi_cdb_write_16(cdb, 0, 1, false);
 	do {
-		if (!sim_unit_execute(&rig->unit, sent.nexus, &command, &answer))
+		if (!sim_lun_execute(&rig->unit, sent.nexus, &command, &answer))
 			return;
 	} while (rig->deaf && answer.key == SCSI_KEY_UNIT_ATTENTION);
 	if (answer.status != SCSI_GOOD) {
@@ -384,5 +384,5 @@ void rig_on_write(struct rig *rig, struct rig_node *node, struct rig_write *writ
 	}
 	write->phase = RIG_WRITE_ACCEPTED;
 	write->aborts = nexus->aborts;
-	write->at_ms = rig_soon(rig);
+	write->at_ms = rig_choose_due_ms(rig);
 }

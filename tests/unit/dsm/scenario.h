@@ -25,7 +25,7 @@ static inline void pass(struct rig *rig, uint64_t ms)
 {
 	rig_run(rig, ms);
 	if (rig->broken)
-		fail_msg("node %zu at %llu ms: %s", rig->culprit + 1,
+		fail_msg("node %zu at %llu ms: %s", rig->failed_node + 1,
 			 (unsigned long long)rig->now_ms, rig->broken);
 }
 
@@ -49,24 +49,24 @@ static inline void join_both(struct rig *rig, uint32_t quirks)
 
 /** Run a request on @node to completion and return its result. tell() is the short form. */
 static inline int tell_with(struct rig *rig, enum node node,
-			    const struct dsm_reservation_order *order)
+			    const struct dsm_reservation_request *order)
 {
-	assert_true(rig_order(rig, node, order));
+	assert_true(rig_request(rig, node, order));
 	for (uint64_t ms = 0; !rig->nodes[node].done && ms < ORDER_MS; ms += 10)
 		pass(rig, 10);
 	assert_true(rig->nodes[node].done);
 	return rig->nodes[node].result;
 }
 
-static inline int tell(struct rig *rig, enum node node, enum dsm_reservation_verb verb,
+static inline int tell(struct rig *rig, enum node node, enum dsm_reservation_op verb,
 		       uint64_t key)
 {
-	return tell_with(rig, node, &(struct dsm_reservation_order){ .verb = verb, .key = key });
+	return tell_with(rig, node, &(struct dsm_reservation_request){ .verb = verb, .key = key });
 }
 
-static inline int tell_force(struct rig *rig, enum node node, enum dsm_reservation_verb verb)
+static inline int tell_force(struct rig *rig, enum node node, enum dsm_reservation_op verb)
 {
-	return tell_with(rig, node, &(struct dsm_reservation_order){ .verb = verb, .force = true });
+	return tell_with(rig, node, &(struct dsm_reservation_request){ .verb = verb, .force = true });
 }
 
 /** Try @count writes in sequence, and return the number that reached the medium. */
@@ -93,7 +93,7 @@ static inline struct rig_plan refuse_register(uint32_t path_id, uint8_t key, uin
 {
 	return (struct rig_plan){
 		.times = 1000,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 		.path_id = path_id,
@@ -104,13 +104,13 @@ static inline struct rig_plan refuse_register(uint32_t path_id, uint8_t key, uin
 /**
  * Log in an initiator that is not a node, clear its unit attentions and return the login number.
  */
-static inline uint32_t stranger(struct rig *rig)
+static inline uint32_t login_other_initiator(struct rig *rig)
 {
 	static const struct sim_port port = { "iqn.stranger", 0x800000000001, 1 };
-	const uint32_t login = sim_unit_login(&rig->unit, &port);
+	const uint32_t login = sim_lun_login(&rig->unit, &port);
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
 
-	while (sim_unit_try(&rig->unit, login, &(struct sim_command){ .cdb = ready }) != SCSI_GOOD)
+	while (sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = ready }) != SCSI_GOOD)
 		;
 	return login;
 }

@@ -12,10 +12,10 @@
 
 #include "pathd/dsm-barrier.h"
 
-#define ANSWERS_MAX 8
+#define RESPONSES_MAX 8
 #define PROVEN DSM_PROBE_DONE
 
-struct answer {
+struct response {
 	uint8_t status, key, asc, ascq;
 	enum dsm_transport transport;
 };
@@ -39,7 +39,7 @@ static const struct page lio_vendor = {
 
 struct row {
 	const char *name;
-	struct answer answers[ANSWERS_MAX]; /* the last one is repeated */
+	struct response answers[RESPONSES_MAX]; /* the last one is repeated */
 	size_t answer_count;
 	int end;                     /* PROVEN or a negative errno */
 	uint8_t last_opcode;
@@ -85,35 +85,35 @@ static const struct row rows[] = {
 	  SCSI_SYNCHRONIZE_CACHE_10, 2, &lio_vendor },
 };
 
-static void fill_event(const struct answer *answer, struct dsm_probe_event *event)
+static void fill_event(const struct response *response, struct dsm_probe_event *event)
 {
 	event->kind = DSM_PROBE_RESULT;
 	event->outcome = (struct dsm_outcome){
-		.transport = answer->transport,
-		.status = answer->status,
+		.transport = response->transport,
+		.status = response->status,
 		.sense = {
-			.valid = answer->status == SCSI_CHECK_CONDITION,
-			.key = answer->key,
-			.asc = answer->asc,
-			.ascq = answer->ascq,
+			.valid = response->status == SCSI_CHECK_CONDITION,
+			.key = response->key,
+			.asc = response->asc,
+			.ascq = response->ascq,
 		},
 	};
 }
 
 /* TEST UNIT READY consumes only unit attentions. Returns the number of responses consumed. */
-static unsigned int answer_ready(const struct answer *next, struct dsm_probe_event *event)
+static unsigned int respond_to_tur(const struct response *next, struct dsm_probe_event *event)
 {
-	const struct answer good = GOOD;
+	const struct response good = GOOD;
 	const bool attention = next->key == SCSI_KEY_UNIT_ATTENTION;
 
 	fill_event(attention ? next : &good, event);
 	return attention;
 }
 
-static void answer_inquiry(const struct row *row, struct dsm_probe_event *event)
+static void respond_to_inquiry(const struct row *row, struct dsm_probe_event *event)
 {
-	const struct answer no_page = CHECK(5, 0x24, 0);
-	const struct answer good = GOOD;
+	const struct response no_page = CHECK(5, 0x24, 0);
+	const struct response good = GOOD;
 
 	fill_event(row->page ? &good : &no_page, event);
 	event->data = row->page ? row->page->bytes : NULL;
@@ -139,10 +139,10 @@ static void check_row(void **state)
 			event.now_ms = barrier.series.wake_ms;
 		} else if (barrier.command.cdb[0] == SCSI_INQUIRY) {
 			assert_false(barrier.ordered);
-			answer_inquiry(row, &event);
+			respond_to_inquiry(row, &event);
 		} else if (barrier.command.cdb[0] == SCSI_TEST_UNIT_READY) {
 			assert_false(barrier.ordered);
-			commands += answer_ready(&row->answers[next], &event);
+			commands += respond_to_tur(&row->answers[next], &event);
 		} else {
 			assert_int_not_equal(row->answers[next].key, SCSI_KEY_UNIT_ATTENTION);
 			assert_int_equal(barrier.command.data_in_length,

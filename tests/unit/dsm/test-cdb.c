@@ -92,7 +92,7 @@ static void check_row(void **state)
 	assert_memory_equal(cdb, row->bytes, SCSI_CDB_SIZE);
 }
 
-static void check_unmap_list(void **state)
+static void unmap_list_is_encoded_within_limits(void **state)
 {
 	static const uint8_t expected[] = {
 		0, 38, 0, 32, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1,    0, 0,    0,    2,
@@ -113,7 +113,7 @@ static void check_unmap_list(void **state)
 			 0);
 }
 
-static void check_luns(void **state)
+static void lun_numbers_convert_both_ways(void **state)
 {
 	static const struct {
 		uint64_t lun;
@@ -160,7 +160,7 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(check_unmap_list);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(check_luns);
+	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(unmap_list_is_encoded_within_limits);
+	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(lun_numbers_convert_both_ways);
 	return cmocka_run_group_tests_name("scsi cdb", tests, NULL, NULL);
 }

@@ -110,11 +110,11 @@ static const struct adjusted_row {
 	  0, 0, 8, 0, 0 } },
 };
 
-static void play(const struct row *row, struct dsm_retries retries)
+static void run_case(const struct row *row, struct dsm_retries retries)
 {
 	const uint64_t begin_ms = 0xffffff00; /* the low 32 bits wrap during the test */
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_choices choices = {
+	struct dsm_retry_context choices = {
 		.now_ms = begin_ms,
 		.deadline_ms = begin_ms + row->deadline_ms,
 		.has_deadline = row->deadline_ms != 0,
@@ -145,18 +145,18 @@ static void play(const struct row *row, struct dsm_retries retries)
 
 static void check_row(void **state)
 {
-	play(*state, (struct dsm_retries){ 0 });
+	run_case(*state, (struct dsm_retries){ 0 });
 }
 
 static void check_adjusted_row(void **state)
 {
 	const struct adjusted_row *adjusted = *state;
 
-	play(&adjusted->row, adjusted->retries);
+	run_case(&adjusted->row, adjusted->retries);
 }
 
 /* If retry-count applied to unit attentions, a mere notification could fail I/O. */
-static void check_no_attention_is_counted(void **state)
+static void retried_unit_attention_rules_are_flagged(void **state)
 {
 	const struct dsm_rule *rule;
 
@@ -166,14 +166,14 @@ static void check_no_attention_is_counted(void **state)
 }
 
 /* A different error resets the retry count, but the total number of attempts is limited. */
-static void check_alternating(void **state)
+static void alternating_errors_stop_at_attempt_limit(void **state)
 {
 	const struct dsm_outcome outcomes[] = {
 		SENSE(READ, 6, 0x29, 0),
 		SENSE(READ, 0xb, 0x00, 6),
 	};
 	struct dsm_attempts attempts = { 0 };
-	const struct dsm_choices choices = { .now_ms = 1 };
+	const struct dsm_retry_context choices = { .now_ms = 1 };
 	unsigned int count = 0;
 	struct dsm_step step;
 
@@ -185,11 +185,11 @@ static void check_alternating(void **state)
 	assert_int_equal(count, DSM_ATTEMPTS_MAX + 1);
 }
 
-static void check_transition_time(void **state)
+static void alua_transition_fails_after_transition_time(void **state)
 {
 	const struct dsm_outcome outcome = SENSE(READ, 2, 4, 0x0a);
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_choices choices = { .now_ms = 5, .transition_ms = 3000 };
+	struct dsm_retry_context choices = { .now_ms = 5, .transition_ms = 3000 };
 	const struct dsm_rule *rule = dsm_classify(&outcome);
 
 	assert_int_equal(dsm_decide(rule, READ, &attempts, &choices).kind, DSM_STEP_SAME);
@@ -199,11 +199,11 @@ static void check_transition_time(void **state)
 	assert_int_equal(dsm_decide(rule, READ, &attempts, &choices).kind, DSM_STEP_FAIL);
 }
 
-static void check_timeouts(void **state)
+static void timeout_fails_path_until_deadline_then_io(void **state)
 {
 	const struct dsm_outcome outcome = { .command = READ, .transport = DSM_TRANSPORT_TIMEOUT };
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_choices choices = { .now_ms = 5, .deadline_ms = 60000, .has_deadline = true };
+	struct dsm_retry_context choices = { .now_ms = 5, .deadline_ms = 60000, .has_deadline = true };
 	const struct dsm_rule *rule = dsm_classify(&outcome);
 
 	assert_int_equal(dsm_decide(rule, READ, &attempts, &choices).kind, DSM_STEP_FAIL_PATH);
@@ -215,12 +215,12 @@ static void check_timeouts(void **state)
 	assert_int_equal(dsm_decide(rule, READ, &attempts, &choices).kind, DSM_STEP_FAIL_PATH);
 }
 
-static void check_holds_end(void **state)
+static void conflict_holds_io_only_until_deadline(void **state)
 {
 	const struct dsm_outcome outcome = { .command = READ,
 					     .status = SCSI_RESERVATION_CONFLICT };
 	struct dsm_attempts attempts = { 0 };
-	struct dsm_choices choices = { .now_ms = 60000, .deadline_ms = 60000, .has_deadline = true,
+	struct dsm_retry_context choices = { .now_ms = 60000, .deadline_ms = 60000, .has_deadline = true,
 				       .can_check_resv = true };
 	const struct dsm_rule *rule = dsm_classify(&outcome);
 
@@ -238,11 +238,11 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(check_alternating);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(check_transition_time);
-	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(check_timeouts);
-	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(check_holds_end);
-	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(check_no_attention_is_counted);
+	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(alternating_errors_stop_at_attempt_limit);
+	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(alua_transition_fails_after_transition_time);
+	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(timeout_fails_path_until_deadline_then_io);
+	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(conflict_holds_io_only_until_deadline);
+	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(retried_unit_attention_rules_are_flagged);
 	for (size_t i = 0; i < ARRAY_SIZE(adjusted_rows); i++)
 		tests[ARRAY_SIZE(rows) + 5 + i] = (struct CMUnitTest){ .name = adjusted_rows[i].row.name,
 			.test_func = check_adjusted_row, .initial_state = (void *)&adjusted_rows[i] };

@@ -13,9 +13,9 @@
 
 #include "pathd/dsm-group.h"
 
-static struct dsm_unit sample(void)
+static struct dsm_lun sample(void)
 {
-	struct dsm_unit unit = {
+	struct dsm_lun unit = {
 		.product = { .vendor = "IET", .product = "VIRTUAL-DISK", .revision = "0001" },
 		.geometry = { .capacity_blocks = 1000, .block_bytes = 512,
 			      .physical_block_bytes = 512 },
@@ -26,50 +26,50 @@ static struct dsm_unit sample(void)
 	return unit;
 }
 
-static struct dsm_unit weak_sample(void)
+static struct dsm_lun weak_sample(void)
 {
-	struct dsm_unit unit = sample();
+	struct dsm_lun unit = sample();
 	static const uint8_t page[] = { 0, 0x80, 0, 2, '4', '2' };
 
 	dsm_identity_decode(NULL, 0, page, sizeof(page), "IET", "VIRTUAL-DISK", &unit.identity);
 	return unit;
 }
 
-static void check_changes(void **state)
+static void lun_compare_reports_each_change(void **state)
 {
-	struct dsm_unit a = sample();
-	struct dsm_unit b = sample();
+	struct dsm_lun a = sample();
+	struct dsm_lun b = sample();
 
-	assert_int_equal(dsm_unit_compare(&a, &b), 0);
+	assert_int_equal(dsm_lun_compare(&a, &b), 0);
 	b.geometry.capacity_blocks++;
-	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_CAPACITY);
+	assert_int_equal(dsm_lun_compare(&a, &b), DSM_LUN_CAPACITY);
 	b = a;
 	b.geometry.block_bytes = 4096;
-	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_BLOCK_SIZE);
+	assert_int_equal(dsm_lun_compare(&a, &b), DSM_LUN_BLOCK_SIZE);
 	memset(&b.geometry, 0, sizeof(b.geometry)); /* a standby port reports no geometry */
-	assert_int_equal(dsm_unit_compare(&a, &b), 0);
+	assert_int_equal(dsm_lun_compare(&a, &b), 0);
 	b = a;
 	b.geometry.physical_block_bytes = 4096;
 	b.limits.fua = true;
-	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_LIMITS);
+	assert_int_equal(dsm_lun_compare(&a, &b), DSM_LUN_LIMITS);
 	b = a;
 	strcpy(b.product.product, "OTHER");
 	strcpy(b.product.revision, "2");
-	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_PRODUCT | DSM_UNIT_REVISION);
+	assert_int_equal(dsm_lun_compare(&a, &b), DSM_LUN_PRODUCT | DSM_LUN_REVISION);
 	b = a;
 	b.read_only = true;
 	b.port.state = DSM_ALUA_STANDBY;
-	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_READ_ONLY | DSM_UNIT_PORT);
+	assert_int_equal(dsm_lun_compare(&a, &b), DSM_LUN_READ_ONLY | DSM_LUN_PORT);
 	b = weak_sample();
-	assert_int_equal(dsm_unit_compare(&a, &b), DSM_UNIT_IDENTITY);
+	assert_int_equal(dsm_lun_compare(&a, &b), DSM_LUN_IDENTITY);
 	a = weak_sample();
-	assert_int_equal(dsm_unit_compare(&a, &b), 0);
+	assert_int_equal(dsm_lun_compare(&a, &b), 0);
 }
 
-static void check_join(void **state)
+static void path_with_other_geometry_or_product_is_refused(void **state)
 {
-	const struct dsm_unit map = sample();
-	struct dsm_unit candidate = sample();
+	const struct dsm_lun map = sample();
+	struct dsm_lun candidate = sample();
 	struct fault fault = { 0 };
 
 	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_MEMBER);
@@ -94,10 +94,10 @@ static void check_join(void **state)
 	assert_int_equal(dsm_group_join(&map, &candidate, true, &fault), DSM_JOIN_OTHER);
 }
 
-static void check_weak(void **state)
+static void weak_identifier_joins_only_if_allowed(void **state)
 {
-	const struct dsm_unit map = weak_sample();
-	struct dsm_unit none = weak_sample();
+	const struct dsm_lun map = weak_sample();
+	struct dsm_lun none = weak_sample();
 	struct fault fault = { 0 };
 
 	assert_int_equal(dsm_group_join(&map, &map, false, &fault), DSM_JOIN_REFUSED);
@@ -105,16 +105,16 @@ static void check_weak(void **state)
 	assert_string_equal(fault.text, "the identities are equal but weak: "
 					"it has only a serial number (VPD 80h)");
 	assert_int_equal(dsm_group_join(&map, &map, true, &fault), DSM_JOIN_MEMBER);
-	assert_int_equal(dsm_group_found(&map, &fault), 0);
+	assert_int_equal(dsm_group_check_new_map(&map, &fault), 0);
 	dsm_identity_decode(NULL, 0, NULL, 0, "", "", &none.identity);
-	assert_int_equal(dsm_group_found(&none, &fault), -ENODATA);
+	assert_int_equal(dsm_group_check_new_map(&none, &fault), -ENODATA);
 }
 
 /* ---- paths to another array ---- */
 
 #define UNIT "\x01\x03\0"
 
-struct neighbour {
+struct other_array_case {
 	const char *name;
 	const char *designator; /* the only designator; NULL: none */
 	size_t length;
@@ -123,43 +123,43 @@ struct neighbour {
 
 #define ONLY(text) (text), sizeof(text) - 1
 
-static const struct neighbour neighbours[] = {
+static const struct other_array_case other_array_cases[] = {
 	{ "NAA 6 of a company", ONLY(UNIT "\x10\x60\x01\x40\x5c\0\0\0\0\0\0\0\0\0\0\0\x01"),
 	  DSM_JOIN_MEMBER },
 	{ "NAA 6 without a company, as tgt has it",
-	  ONLY(UNIT "\x10\x60\0\0\0\0\0\0\0\x0e\0\0\0\0\x01\0\x01"), DSM_JOIN_LOOKALIKE },
+	  ONLY(UNIT "\x10\x60\0\0\0\0\0\0\0\x0e\0\0\0\0\x01\0\x01"), DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 6 of a company, without a number, as LIO has it without a serial number",
-	  ONLY(UNIT "\x10\x60\x01\x40\x50\0\0\0\0\0\0\0\0\0\0\0\0"), DSM_JOIN_LOOKALIKE },
+	  ONLY(UNIT "\x10\x60\x01\x40\x50\0\0\0\0\0\0\0\0\0\0\0\0"), DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 5", ONLY(UNIT "\x08\x50\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "NAA 5 without a company", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"), DSM_JOIN_LOOKALIKE },
-	{ "NAA 3", ONLY(UNIT "\x08\x30\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_LOOKALIKE },
+	{ "NAA 5 without a company", ONLY(UNIT "\x08\x50\0\0\0\x0c\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
+	{ "NAA 3", ONLY(UNIT "\x08\x30\x01\x40\x5c\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
 	{ "NAA 2", ONLY(UNIT "\x08\x20\0\0\x14\x05\0\0\x01"), DSM_JOIN_MEMBER },
-	{ "NAA 2 without a company", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"), DSM_JOIN_LOOKALIKE },
+	{ "NAA 2 without a company", ONLY(UNIT "\x08\x21\x40\0\0\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
 	{ "EUI-64", ONLY("\x01\x02\0\x08\0\x14\x05\0\0\0\0\x01"), DSM_JOIN_MEMBER },
 	{ "EUI-64 without a company", ONLY("\x01\x02\0\x08\0\0\0\0\0\0\0\x01"),
-	  DSM_JOIN_LOOKALIKE },
+	  DSM_JOIN_DUPLICATE_WWID },
 	{ "EUI-64 of 16 bytes", ONLY("\x01\x02\0\x10\0\0\0\0\0\0\0\x01\0\x14\x05\0\0\0\0\0"),
 	  DSM_JOIN_MEMBER },
 	{ "EUI-64 of 16 bytes without a company",
-	  ONLY("\x01\x02\0\x10\0\x14\x05\0\0\0\0\x01\0\0\0\0\0\0\0\x01"), DSM_JOIN_LOOKALIKE },
+	  ONLY("\x01\x02\0\x10\0\x14\x05\0\0\0\0\x01\0\0\0\0\0\0\0\x01"), DSM_JOIN_DUPLICATE_WWID },
 	{ "a name that holds an NAA", ONLY("\x03\x08\0\x14" "naa.5001405C00000001"),
 	  DSM_JOIN_MEMBER },
 	{ "a name that holds an NAA without a company",
-	  ONLY("\x03\x08\0\x14" "naa.5000000C00000001"), DSM_JOIN_LOOKALIKE },
-	{ "a name that holds no number", ONLY("\x03\x08\0\x08" "naa.5xyz"), DSM_JOIN_LOOKALIKE },
+	  ONLY("\x03\x08\0\x14" "naa.5000000C00000001"), DSM_JOIN_DUPLICATE_WWID },
+	{ "a name that holds no number", ONLY("\x03\x08\0\x08" "naa.5xyz"), DSM_JOIN_DUPLICATE_WWID },
 	{ "an iSCSI name", ONLY("\x03\x08\0\x10" "iqn.2026-01.x:1\0"), DSM_JOIN_MEMBER },
 	{ "a UUID", ONLY("\x01\x0a\0\x12\x10\0" "0123456789abcdef"), DSM_JOIN_MEMBER },
 	{ "a vendor and a serial number", ONLY("\x02\x01\0\x10" "FreeBSD 10000001"),
-	  DSM_JOIN_LOOKALIKE },
-	{ "a serial number", NULL, 0, DSM_JOIN_LOOKALIKE },
+	  DSM_JOIN_DUPLICATE_WWID },
+	{ "a serial number", NULL, 0, DSM_JOIN_DUPLICATE_WWID },
 };
 
-static void check_neighbour(void **state)
+static void check_other_array_case(void **state)
 {
-	const struct neighbour *row = *state;
+	const struct other_array_case *row = *state;
 	uint8_t page[64] = { 0, 0x83, 0, (uint8_t)row->length };
-	struct dsm_unit map = weak_sample();
-	struct dsm_unit candidate;
+	struct dsm_lun map = weak_sample();
+	struct dsm_lun candidate;
 	struct fault fault = { 0 };
 
 	if (row->designator) {
@@ -170,16 +170,16 @@ static void check_neighbour(void **state)
 	candidate = weak_sample();
 	strcpy(map.identity.serial, candidate.identity.serial);
 	if (row->verdict == DSM_JOIN_MEMBER)
-		assert_int_equal(dsm_group_join_elsewhere(&map, &candidate, &fault), DSM_JOIN_OTHER);
+		assert_int_equal(dsm_group_join_other_array(&map, &candidate, &fault), DSM_JOIN_OTHER);
 	candidate = map;
 	assert_int_equal(map.identity.worldwide, row->verdict == DSM_JOIN_MEMBER);
-	assert_int_equal(dsm_group_join_elsewhere(&map, &candidate, &fault), row->verdict);
+	assert_int_equal(dsm_group_join_other_array(&map, &candidate, &fault), row->verdict);
 	/*
 	 * With another capacity, a non-unique WWID means a different LUN, and a unique one is
 	 * refused.
 	 */
 	candidate.geometry.capacity_blocks++;
-	assert_int_equal(dsm_group_join_elsewhere(&map, &candidate, &fault),
+	assert_int_equal(dsm_group_join_other_array(&map, &candidate, &fault),
 			 row->verdict == DSM_JOIN_MEMBER ? DSM_JOIN_REFUSED : DSM_JOIN_OTHER);
 }
 
@@ -226,21 +226,21 @@ static void check_row(void **state)
 
 	strncpy(product.vendor, row->vendor, sizeof(product.vendor) - 1);
 	strncpy(product.product, row->product, sizeof(product.product) - 1);
-	claim = dsm_claim_unit(row->rules, row->count, &product, "iscsi");
+	claim = dsm_claim_lun(row->rules, row->count, &product, "iscsi");
 	assert_int_equal(claim.claimed, row->claimed);
 	assert_ptr_equal(claim.rule, row->rule < 0 ? NULL : &row->rules[row->rule]);
 }
 
-static void check_weak_rule(void **state)
+static void most_specific_rule_sets_allow_weak_id(void **state)
 {
 	const struct dsm_claim_rule rules[] = {
 		INCLUDE("IET", "", ""),
 		{ "IET", "VIRTUAL-DISK", "", false, true },
 	};
-	struct dsm_unit unit = sample();
+	struct dsm_lun unit = sample();
 
-	assert_true(dsm_claim_unit(rules, 2, &unit.product, "iscsi").allow_weak_id);
-	assert_false(dsm_claim_unit(rules, 1, &unit.product, "iscsi").allow_weak_id);
+	assert_true(dsm_claim_lun(rules, 2, &unit.product, "iscsi").allow_weak_id);
+	assert_false(dsm_claim_lun(rules, 1, &unit.product, "iscsi").allow_weak_id);
 }
 
 static void combined_limits_are_safe_on_both_paths(void **state)
@@ -278,11 +278,11 @@ static void combined_limits_are_safe_on_both_paths(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[5 + ARRAY_SIZE(rows) + ARRAY_SIZE(neighbours)] = {
-		cmocka_unit_test(check_changes),
-		cmocka_unit_test(check_join),
-		cmocka_unit_test(check_weak),
-		cmocka_unit_test(check_weak_rule),
+	struct CMUnitTest tests[5 + ARRAY_SIZE(rows) + ARRAY_SIZE(other_array_cases)] = {
+		cmocka_unit_test(lun_compare_reports_each_change),
+		cmocka_unit_test(path_with_other_geometry_or_product_is_refused),
+		cmocka_unit_test(weak_identifier_joins_only_if_allowed),
+		cmocka_unit_test(most_specific_rule_sets_allow_weak_id),
 		cmocka_unit_test(combined_limits_are_safe_on_both_paths),
 	};
 
@@ -290,10 +290,10 @@ int main(void)
 		tests[5 + i] = (struct CMUnitTest){ .name = rows[i].name,
 						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
-	for (size_t i = 0; i < ARRAY_SIZE(neighbours); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(other_array_cases); i++)
 		tests[5 + ARRAY_SIZE(rows) + i] =
-			(struct CMUnitTest){ .name = neighbours[i].name,
-					     .test_func = check_neighbour,
-					     .initial_state = (void *)&neighbours[i] };
+			(struct CMUnitTest){ .name = other_array_cases[i].name,
+					     .test_func = check_other_array_case,
+					     .initial_state = (void *)&other_array_cases[i] };
 	return cmocka_run_group_tests_name("dsm group", tests, NULL, NULL);
 }

@@ -204,7 +204,7 @@ static void check_pair(void **state)
 	assert_int_equal(dsm_identity_compare(&a, &b, true, NULL), pair->match_weak_allowed);
 }
 
-static void check_captured(void **state)
+static void captured_pages_give_expected_wwids(void **state)
 {
 	static const struct {
 		const uint8_t *page_83, *page_80;
@@ -234,7 +234,7 @@ static void check_captured(void **state)
 }
 
 /* Designators beyond the limits are dropped, and ->incomplete reports it. */
-static void check_full(void **state)
+static void too_many_designators_set_incomplete(void **state)
 {
 	uint8_t page[2048] = { 0, 0x83 };
 	struct dsm_identity identity;
@@ -264,21 +264,21 @@ static void check_full(void **state)
 }
 
 /* A volume that replaced the LUN may differ only in its serial number, or the LUN may be gone. */
-static void check_still(void **state)
+static void replaced_or_missing_lun_is_detected(void **state)
 {
 	uint8_t page_83[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };
 	uint8_t page_80[] = { 0, 0x80, 0, 4, 'v', 'o', 'l', '1' };
-	struct dsm_unit known = { 0 };
+	struct dsm_lun known = { 0 };
 
 	dsm_identity_decode(page_83, sizeof(page_83), page_80, sizeof(page_80), "", "",
 			    &known.identity);
-	assert_true(dsm_unit_is_still(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
-	assert_false(dsm_unit_is_still(&known, page_83, 0, page_80, sizeof(page_80)));
+	assert_true(dsm_lun_is_same(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
+	assert_false(dsm_lun_is_same(&known, page_83, 0, page_80, sizeof(page_80)));
 	page_80[7] = '2';
-	assert_false(dsm_unit_is_still(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
+	assert_false(dsm_lun_is_same(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
 	page_80[7] = '1';
 	page_83[0] = 0x7f;
-	assert_false(dsm_unit_is_still(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
+	assert_false(dsm_lun_is_same(&known, page_83, sizeof(page_83), page_80, sizeof(page_80)));
 }
 
 int main(void)
@@ -294,8 +294,8 @@ int main(void)
 		tests[count++] = (struct CMUnitTest){ .name = pairs[i].name,
 						      .test_func = check_pair,
 						      .initial_state = (void *)&pairs[i] };
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(check_captured);
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(check_full);
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(check_still);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(captured_pages_give_expected_wwids);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(too_many_designators_set_incomplete);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(replaced_or_missing_lun_is_detected);
 	return cmocka_run_group_tests_name("dsm identity", tests, NULL, NULL);
 }

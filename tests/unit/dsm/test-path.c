@@ -25,11 +25,11 @@ enum feed {
 	CHECK_GOOD,
 	CHECK,        /* number: SENSE() */
 	CHECK_OTHER,  /* the check did not confirm the same LUN */
-	ASK,
-	VERDICT,      /* number: SENSE() */
-	VERDICT_LOST, /* a command lost with its connection */
-	VERDICT_TIMEOUT,
-	VERDICT_KERNEL, /* the kernel failed the path without details */
+	CHECK_NOW,
+	IO_RESULT,      /* number: SENSE() */
+	IO_LOST, /* a command lost with its connection */
+	IO_TIMEOUT,
+	IO_KERNEL_FAIL, /* the kernel failed the path without details */
 	ALUA,         /* number: state */
 	HINT,         /* number: 1 to verify before any further I/O */
 	ADMIN_FAIL,
@@ -38,18 +38,18 @@ enum feed {
 	TICK,
 	TICK_AT_WAKE, /* number: expected milliseconds until ->wake_ms */
 	REMOVE,
-	OLD_ANSWER,   /* PROBE_DONE for an old nexus; number: that nexus */
+	STALE_PROBE,   /* PROBE_DONE for an old nexus; number: that nexus */
 };
 
 enum sample {
-	UNIT,
-	UNIT_ALUA_STANDBY,
-	UNIT_ALUA,
-	UNIT_BIGGER,
-	UNIT_OTHER,
-	UNIT_4K,
-	UNIT_UNAVAILABLE,
-	UNIT_SILENT_STANDBY, /* does not report its capacity */
+	LUN,
+	LUN_ALUA_STANDBY,
+	LUN_ALUA,
+	LUN_BIGGER,
+	LUN_OTHER,
+	LUN_4K,
+	LUN_UNAVAILABLE,
+	LUN_STANDBY_NO_SIZE, /* does not report its capacity */
 };
 
 #define SENSE(key, asc, ascq) ((key) << 16 | (asc) << 8 | (ascq))
@@ -77,12 +77,12 @@ struct row {
 /* A normal start: nexus 1 connects, is probed and is enabled. */
 #define START                                                                               \
 	{ 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },                  \
-	{ 5, PROBE_DONE, UNIT, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) }
+	{ 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) }
 /* One flap in ten seconds: the connection fails and recovers. */
 #define FLAP(back_todo, back_state, back_reason)                                            \
 	{ 5000, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },            \
 	{ 5000, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },               \
-	{ 0, PROBE_DONE, UNIT, back_todo, back_state, back_reason }
+	{ 0, PROBE_DONE, LUN, back_todo, back_state, back_reason }
 #define FLAP_BACK FLAP(DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE))
 
 static const struct row rows[] = {
@@ -91,8 +91,8 @@ static const struct row rows[] = {
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_DOWN, 0, 0, S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 1, OLD_ANSWER, 1, 0, S(PROBING), Y(CONNECTED) },
-	    { 1, PROBE_DONE, UNIT, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
+	    { 1, STALE_PROBE, 1, 0, S(PROBING), Y(CONNECTED) },
+	    { 1, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "a new nexus without the end of the old one withdraws first", 1,
 	  { START,
 	    { 10, NEXUS_UP, 2, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) } } },
@@ -100,62 +100,62 @@ static const struct row rows[] = {
 	  { START,
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 1, PROBE_DONE, UNIT_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) },
+	    { 1, PROBE_DONE, LUN_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) },
 	    { 1, NEXUS_UP, 3, 0, S(REMOVED), Y(IDENTITY_CHANGED) },
 	    { 1, ADMIN_REINSTATE, 0, 0, S(REMOVED), Y(IDENTITY_CHANGED) } } },
 	{ "another block size is another unit", 1,
 	  { START,
 	    { 10, HINT, 1, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING), Y(IDENTITY_CHECK) },
-	    { 1, PROBE_DONE, UNIT_4K, DO(END) | DO(LOG), S(REMOVED), Y(BLOCK_SIZE_CHANGED) } } },
+	    { 1, PROBE_DONE, LUN_4K, DO(END) | DO(LOG), S(REMOVED), Y(BLOCK_SIZE_CHANGED) } } },
 	{ "a hint gates the path until the unit proved to be the same", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(6, 0x3f, 5), DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
+	    { 10, IO_RESULT, SENSE(6, 0x3f, 5), DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
 	      Y(IDENTITY_CHECK) },
-	    { 1, VERDICT, SENSE(6, 0x3f, 5), 0, S(PROBING), Y(IDENTITY_CHECK) },
-	    { 1, PROBE_DONE, UNIT, DO(PROBE), S(PROBING), Y(IDENTITY_CHECK) },
-	    { 1, PROBE_DONE, UNIT, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
+	    { 1, IO_RESULT, SENSE(6, 0x3f, 5), 0, S(PROBING), Y(IDENTITY_CHECK) },
+	    { 1, PROBE_DONE, LUN, DO(PROBE), S(PROBING), Y(IDENTITY_CHECK) },
+	    { 1, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "a capacity hint asks in the background, the map is told", 1,
 	  { START,
-	    { 2000, VERDICT, SENSE(6, 0x2a, 9), DO(PROBE), S(USABLE), Y(NONE) },
-	    { 1, PROBE_DONE, UNIT_BIGGER, DO(RESIZE) | DO(UPDATE), S(USABLE), Y(NONE) } } },
+	    { 2000, IO_RESULT, SENSE(6, 0x2a, 9), DO(PROBE), S(USABLE), Y(NONE) },
+	    { 1, PROBE_DONE, LUN_BIGGER, DO(RESIZE) | DO(UPDATE), S(USABLE), Y(NONE) } } },
 	{ "background probes come at most once a second", 1,
 	  { START,
-	    { 2000, VERDICT, SENSE(5, 0x21, 0), DO(PROBE), S(USABLE), Y(NONE) },
-	    { 1, PROBE_DONE, UNIT, 0, S(USABLE), Y(NONE) },
-	    { 1, VERDICT, SENSE(5, 0x21, 0), 0, S(USABLE), Y(NONE) },
-	    { 1, VERDICT, SENSE(5, 0x21, 0), 0, S(USABLE), Y(NONE) },
+	    { 2000, IO_RESULT, SENSE(5, 0x21, 0), DO(PROBE), S(USABLE), Y(NONE) },
+	    { 1, PROBE_DONE, LUN, 0, S(USABLE), Y(NONE) },
+	    { 1, IO_RESULT, SENSE(5, 0x21, 0), 0, S(USABLE), Y(NONE) },
+	    { 1, IO_RESULT, SENSE(5, 0x21, 0), 0, S(USABLE), Y(NONE) },
 	    { 0, TICK_AT_WAKE, 997, DO(PROBE), S(USABLE), Y(NONE) } } },
 	{ "bigger after an outage", 1,
 	  { START,
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 1, PROBE_DONE, UNIT_BIGGER, DO(ADMIT) | DO(RESIZE) | DO(LOG), S(USABLE),
+	    { 1, PROBE_DONE, LUN_BIGGER, DO(ADMIT) | DO(RESIZE) | DO(LOG), S(USABLE),
 	      Y(NONE) } } },
 	{ "a suspect that is busy is checked again soon", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(2, 4, 0), DO(CHECK), S(USABLE), Y(NONE) },
+	    { 10, IO_RESULT, SENSE(2, 4, 0), DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, CHECK, SENSE(0xff, 0, 0), 0, S(USABLE), Y(NONE) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, CHECK_GOOD, 0, DO(UPDATE), S(USABLE), Y(NONE) } } },
 	{ "LUNs changed: they are listed, and a unit that is still the same is no news", 1,
 	  { START,
-	    { 2000, VERDICT, SENSE(6, 0x3f, 0x0e), DO(SCAN), S(USABLE), Y(NONE) },
-	    { 0, ASK, 0, DO(CHECK), S(USABLE), Y(NONE) },
-	    { 1, ASK, 0, 0, S(USABLE), Y(NONE) },
+	    { 2000, IO_RESULT, SENSE(6, 0x3f, 0x0e), DO(SCAN), S(USABLE), Y(NONE) },
+	    { 0, CHECK_NOW, 0, DO(CHECK), S(USABLE), Y(NONE) },
+	    { 1, CHECK_NOW, 0, 0, S(USABLE), Y(NONE) },
 	    { 1, CHECK_GOOD, 0, 0, S(USABLE), Y(NONE) } } },
 	{ "a check finds another unit: out at once, and read anew", 1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
 	    { 1, CHECK_OTHER, 0, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
 	      Y(IDENTITY_CHECK) },
-	    { 1, PROBE_DONE, UNIT_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) } } },
+	    { 1, PROBE_DONE, LUN_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) } } },
 	{ "a path that failed comes back only as the same unit", 1,
 	  { START,
-	    { 10, VERDICT_KERNEL, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
-	    { 1, ASK, 0, 0, S(FAILED), Y(IO_FAILED) },
+	    { 10, IO_KERNEL_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 1, CHECK_NOW, 0, 0, S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 249, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 1, CHECK_OTHER, 0, DO(PROBE) | DO(LOG), S(PROBING), Y(IDENTITY_CHECK) },
-	    { 1, PROBE_DONE, UNIT_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) } } },
+	    { 1, PROBE_DONE, LUN_OTHER, DO(END) | DO(LOG), S(REMOVED), Y(IDENTITY_CHANGED) } } },
 	{ "bring-up fails: tried again with back-off, told once", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_FAILED, EAGAIN, DO(LOG), S(FAILED), Y(PROBE_FAILED) },
@@ -164,7 +164,7 @@ static const struct row rows[] = {
 	    { 0, TICK_AT_WAKE, 500, DO(PROBE), S(PROBING), Y(PROBE_FAILED) },
 	    { 5, PROBE_FAILED, EAGAIN, 0, S(FAILED), Y(PROBE_FAILED) },
 	    { 0, TICK_AT_WAKE, 1000, DO(PROBE), S(PROBING), Y(PROBE_FAILED) },
-	    { 5, PROBE_DONE, UNIT, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
+	    { 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "the LUN is not there", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, PROBE_FAILED, ENODEV, DO(SCAN) | DO(LOG), S(FAILED), Y(LUN_GONE) },
@@ -172,18 +172,18 @@ static const struct row rows[] = {
 	    { 5, PROBE_FAILED, ENODEV, 0, S(FAILED), Y(LUN_GONE) } } },
 	{ "5/25/00 in I/O: gone until it proves its identity", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(5, 0x25, 0), DO(WITHDRAW) | DO(SCAN) | DO(PROBE) | DO(LOG),
+	    { 10, IO_RESULT, SENSE(5, 0x25, 0), DO(WITHDRAW) | DO(SCAN) | DO(PROBE) | DO(LOG),
 	      S(PROBING), Y(IDENTITY_CHECK) },
 	    { 1, PROBE_FAILED, ENODEV, DO(SCAN) | DO(LOG), S(FAILED), Y(LUN_GONE) } } },
 	{ "I/O fails the path: a check brings it back", 1,
 	  { START,
-	    { 10, VERDICT_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 3, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "another controller owns the unit: the path stands by until a read is answered", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(5, 0x94, 1), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
-	    { 1, VERDICT, SENSE(5, 0x94, 1), 0, S(STANDBY), Y(NOT_OWNER) },
+	    { 10, IO_RESULT, SENSE(5, 0x94, 1), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
+	    { 1, IO_RESULT, SENSE(5, 0x94, 1), 0, S(STANDBY), Y(NOT_OWNER) },
 	    { 0, TICK_AT_WAKE, 4989, DO(CHECK), S(STANDBY), Y(NOT_OWNER) },
 	    { 2, CHECK, SENSE(5, 0x94, 1), 0, S(STANDBY), Y(NOT_OWNER) },
 	    { 0, TICK_AT_WAKE, 4998, DO(CHECK), S(STANDBY), Y(NOT_OWNER) },
@@ -192,7 +192,7 @@ static const struct row rows[] = {
 	    { 2, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "no other path is left: it is looked soon whether the unit has come over", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(2, 4, 3), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
+	    { 10, IO_RESULT, SENSE(2, 4, 3), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 100, OTHERS, 0, DO(CHECK), S(STANDBY), Y(NOT_OWNER) },
 	    { 1, CHECK, SENSE(2, 4, 3), 0, S(STANDBY), Y(NOT_OWNER) },
 	    { 1, OTHERS, 0, 0, S(STANDBY), Y(NOT_OWNER) },
@@ -200,19 +200,19 @@ static const struct row rows[] = {
 	    { 2, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "whose the unit is, is asked again after an outage, before any I/O", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(5, 0x94, 1), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
+	    { 10, IO_RESULT, SENSE(5, 0x94, 1), DO(UPDATE) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 10, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) },
 	    { 10, NEXUS_UP, 2, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 1, PROBE_DONE, UNIT, DO(ADMIT) | DO(CHECK) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
+	    { 1, PROBE_DONE, LUN, DO(ADMIT) | DO(CHECK) | DO(LOG), S(STANDBY), Y(NOT_OWNER) },
 	    { 1, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "the kernel fails the path: a check brings it back", 1,
 	  { START,
-	    { 10, VERDICT_KERNEL, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 10, IO_KERNEL_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 3, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "I/O fails the path, and the check fails: back-off", 1,
 	  { START,
-	    { 10, VERDICT_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 10, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 3, CHECK, SENSE(2, 4, 0), DO(LOG), S(FAILED), Y(CHECK_FAILED) },
 	    { 0, TICK_AT_WAKE, 500, DO(CHECK), S(VERIFYING), Y(CHECK_FAILED) },
@@ -220,15 +220,15 @@ static const struct row rows[] = {
 	    { 0, TICK_AT_WAKE, 1000, DO(CHECK), S(VERIFYING), Y(CHECK_FAILED) } } },
 	{ "a lost command waits for the news of the nexus", 1,
 	  { START,
-	    { 10, VERDICT_LOST, 0, 0, S(USABLE), Y(NONE) },
+	    { 10, IO_LOST, 0, 0, S(USABLE), Y(NONE) },
 	    { 0, NEXUS_DOWN, 0, DO(WITHDRAW) | DO(LOG), S(DOWN), Y(NEXUS_LOST) } } },
 	{ "trouble that may end in failure is checked at once, then published anew", 1,
 	  { START,
-	    { 10, VERDICT, SENSE(2, 8, 0), DO(CHECK), S(USABLE), Y(NONE) },
-	    { 1, VERDICT, SENSE(2, 8, 0), 0, S(USABLE), Y(NONE) },
+	    { 10, IO_RESULT, SENSE(2, 8, 0), DO(CHECK), S(USABLE), Y(NONE) },
+	    { 1, IO_RESULT, SENSE(2, 8, 0), 0, S(USABLE), Y(NONE) },
 	    { 1, CHECK_GOOD, 0, DO(UPDATE), S(USABLE), Y(NONE) } } },
 	{ "a medium error is not the path's fault", 1,
-	  { START, { 10, VERDICT, SENSE(3, 0x11, 0), 0, S(USABLE), Y(NONE) } } },
+	  { START, { 10, IO_RESULT, SENSE(3, 0x11, 0), 0, S(USABLE), Y(NONE) } } },
 	{ "periodic check, good and bad", 1,
 	  { START,
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(USABLE), Y(NONE) },
@@ -253,10 +253,10 @@ static const struct row rows[] = {
 	    { 5, ADMIN_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, NEXUS_DOWN, 0, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, NEXUS_UP, 2, DO(PROBE), S(ADMIN_FAILED), Y(ADMIN) },
-	    { 5, PROBE_DONE, UNIT, 0, S(ADMIN_FAILED), Y(ADMIN) },
+	    { 5, PROBE_DONE, LUN, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, HINT, 1, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, ADMIN_REINSTATE, 0, DO(PROBE), S(PROBING), Y(ADMIN) },
-	    { 5, PROBE_DONE, UNIT, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
+	    { 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "reinstated while down", 1,
 	  { START,
 	    { 5, ADMIN_FAIL, 0, DO(WITHDRAW) | DO(LOG), S(ADMIN_FAILED), Y(ADMIN) },
@@ -265,7 +265,7 @@ static const struct row rows[] = {
 	{ "failed by the administrator during bring-up", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
 	    { 5, ADMIN_FAIL, 0, DO(LOG), S(ADMIN_FAILED), Y(ADMIN) },
-	    { 5, PROBE_DONE, UNIT, 0, S(ADMIN_FAILED), Y(ADMIN) } } },
+	    { 5, PROBE_DONE, LUN, 0, S(ADMIN_FAILED), Y(ADMIN) } } },
 	{ "removed", 1,
 	  { START, { 5, REMOVE, 0, DO(WITHDRAW) | DO(END) | DO(LOG), S(REMOVED),
 		     Y(SESSION_REMOVED) },
@@ -274,44 +274,44 @@ static const struct row rows[] = {
 	/* ALUA. */
 	{ "standby is in service as ghost, and becomes usable", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
+	    { 5, PROBE_DONE, LUN_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
 	      Y(GROUP_STANDBY) },
 	    { 5, ALUA, DSM_ALUA_STANDBY, 0, S(STANDBY), Y(GROUP_STANDBY) },
 	    { 5, ALUA, DSM_ALUA_OPTIMIZED, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) },
 	    { 5, ALUA, DSM_ALUA_NON_OPTIMIZED, DO(UPDATE), S(USABLE), Y(NONE) } } },
 	{ "standby answer to I/O asks for RTPG where there is ALUA", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
-	    { 5, VERDICT, SENSE(2, 4, 0x0b), DO(PG_REFRESH), S(USABLE), Y(NONE) },
+	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
+	    { 5, IO_RESULT, SENSE(2, 4, 0x0b), DO(PG_REFRESH), S(USABLE), Y(NONE) },
 	    { 5, ALUA, DSM_ALUA_STANDBY, DO(UPDATE) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) } } },
 	{ "standby answer to I/O counts where there is no ALUA; a good check ends it", 1,
 	  { START,
-	    { 5, VERDICT, SENSE(2, 4, 0x0b), DO(UPDATE) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) },
+	    { 5, IO_RESULT, SENSE(2, 4, 0x0b), DO(UPDATE) | DO(LOG), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 0, TICK_AT_WAKE, 4995, DO(CHECK), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 2, CHECK_GOOD, 0, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "unavailable is out of service, asked by RTPG until it is back", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_UNAVAILABLE, DO(LOG), S(FAILED), Y(GROUP_UNAVAILABLE) },
+	    { 5, PROBE_DONE, LUN_UNAVAILABLE, DO(LOG), S(FAILED), Y(GROUP_UNAVAILABLE) },
 	    { 0, TICK_AT_WAKE, 250, DO(PG_REFRESH), S(FAILED), Y(GROUP_UNAVAILABLE) },
 	    { 5, ALUA, DSM_ALUA_TRANSITIONING, DO(LOG), S(FAILED), Y(GROUP_TRANSITION) },
 	    { 0, TICK_AT_WAKE, 2000, DO(PG_REFRESH), S(FAILED), Y(GROUP_TRANSITION) },
 	    { 5, ALUA, DSM_ALUA_OPTIMIZED, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "RTPG does not bring back what I/O failed", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
-	    { 5, VERDICT_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
+	    { 5, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 5, ALUA, DSM_ALUA_NON_OPTIMIZED, 0, S(FAILED), Y(IO_FAILED) } } },
 	{ "failed in active, standby when it is checked: a ghost again, not failed for ever", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
-	    { 5, VERDICT_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
+	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) },
+	    { 5, IO_TIMEOUT, 0, DO(WITHDRAW) | DO(LOG), S(FAILED), Y(IO_FAILED) },
 	    { 0, TICK_AT_WAKE, 250, DO(CHECK), S(VERIFYING), Y(IO_FAILED) },
 	    { 3, CHECK, SENSE(2, 4, 0x0b), DO(ADMIT) | DO(PG_REFRESH) | DO(LOG), S(STANDBY),
 	      Y(GROUP_STANDBY) },
 	    { 3, ALUA, DSM_ALUA_OPTIMIZED, DO(UPDATE) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "a check of a standby path asks for RTPG once", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
+	    { 5, PROBE_DONE, LUN_ALUA_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
 	      Y(GROUP_STANDBY) },
 	    { 0, TICK_AT_WAKE, 5000, DO(CHECK), S(STANDBY), Y(GROUP_STANDBY) },
 	    { 3, CHECK, SENSE(2, 4, 0x0b), DO(PG_REFRESH), S(STANDBY), Y(GROUP_STANDBY) } } },
@@ -326,11 +326,11 @@ static const struct row rows[] = {
 	    { 1, CHECK_GOOD, 0, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "a standby port that kept its size to itself is probed before it carries I/O", 1,
 	  { { 0, NEXUS_UP, 1, DO(PROBE) | DO(LOG), S(PROBING), Y(CONNECTED) },
-	    { 5, PROBE_DONE, UNIT_SILENT_STANDBY, DO(ADMIT) | DO(LOG), S(STANDBY),
+	    { 5, PROBE_DONE, LUN_STANDBY_NO_SIZE, DO(ADMIT) | DO(LOG), S(STANDBY),
 	      Y(GROUP_STANDBY) },
 	    { 5, ALUA, DSM_ALUA_OPTIMIZED, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
 	      Y(IDENTITY_CHECK) },
-	    { 5, PROBE_DONE, UNIT_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
+	    { 5, PROBE_DONE, LUN_ALUA, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 
 	/* Flapping. */
 	{ "five failures in a minute: held back for a minute", 1,
@@ -356,28 +356,28 @@ static const struct row rows[] = {
 	    FLAP_BACK } },
 };
 
-static struct dsm_unit sample_unit(enum sample sample)
+static struct dsm_lun sample_lun(enum sample sample)
 {
 	static const uint8_t page[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7 };
 	static const uint8_t other[] = { 0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 8 };
-	struct dsm_unit unit = {
+	struct dsm_lun unit = {
 		.geometry = { .capacity_blocks = 1000, .block_bytes = 512,
 			      .physical_block_bytes = 512 },
 	};
 
-	dsm_identity_decode(sample == UNIT_OTHER ? other : page, sizeof(page), NULL, 0, "", "",
+	dsm_identity_decode(sample == LUN_OTHER ? other : page, sizeof(page), NULL, 0, "", "",
 			    &unit.identity);
-	unit.port.alua = sample == UNIT_ALUA || sample == UNIT_ALUA_STANDBY ||
-			 sample == UNIT_UNAVAILABLE || sample == UNIT_SILENT_STANDBY;
-	if (sample == UNIT_ALUA_STANDBY || sample == UNIT_SILENT_STANDBY)
+	unit.port.alua = sample == LUN_ALUA || sample == LUN_ALUA_STANDBY ||
+			 sample == LUN_UNAVAILABLE || sample == LUN_STANDBY_NO_SIZE;
+	if (sample == LUN_ALUA_STANDBY || sample == LUN_STANDBY_NO_SIZE)
 		unit.port.state = DSM_ALUA_STANDBY;
-	if (sample == UNIT_UNAVAILABLE)
+	if (sample == LUN_UNAVAILABLE)
 		unit.port.state = DSM_ALUA_UNAVAILABLE;
-	if (sample == UNIT_BIGGER)
+	if (sample == LUN_BIGGER)
 		unit.geometry.capacity_blocks = 2000;
-	if (sample == UNIT_4K)
+	if (sample == LUN_4K)
 		unit.geometry.block_bytes = 4096;
-	if (sample == UNIT_SILENT_STANDBY)
+	if (sample == LUN_STANDBY_NO_SIZE)
 		memset(&unit.geometry, 0, sizeof(unit.geometry));
 	return unit;
 }
@@ -386,9 +386,9 @@ static const struct dsm_rule *rule_of(enum feed feed, int number)
 {
 	struct dsm_outcome outcome = {
 		.command = feed == CHECK ? DSM_COMMAND_PROBE : DSM_COMMAND_READ,
-		.transport = feed == VERDICT_LOST    ? DSM_TRANSPORT_LOST :
-			     feed == VERDICT_TIMEOUT ? DSM_TRANSPORT_TIMEOUT :
-			     feed == VERDICT_KERNEL  ? DSM_TRANSPORT_PATH_FAILED :
+		.transport = feed == IO_LOST    ? DSM_TRANSPORT_LOST :
+			     feed == IO_TIMEOUT ? DSM_TRANSPORT_TIMEOUT :
+			     feed == IO_KERNEL_FAIL  ? DSM_TRANSPORT_PATH_FAILED :
 						       DSM_TRANSPORT_DELIVERED,
 		.status = number >> 16 == 0xff ? SCSI_BUSY : SCSI_CHECK_CONDITION,
 		.sense = { .valid = true, .key = (uint8_t)(number >> 16),
@@ -406,11 +406,11 @@ static const enum dsm_path_event_kind kinds[] = {
 	[CHECK_GOOD] = DSM_PATH_CHECK_RESULT,
 	[CHECK] = DSM_PATH_CHECK_RESULT,
 	[CHECK_OTHER] = DSM_PATH_CHECK_RESULT,
-	[ASK] = DSM_PATH_ASK,
-	[VERDICT] = DSM_PATH_VERDICT,
-	[VERDICT_LOST] = DSM_PATH_VERDICT,
-	[VERDICT_TIMEOUT] = DSM_PATH_VERDICT,
-	[VERDICT_KERNEL] = DSM_PATH_VERDICT,
+	[CHECK_NOW] = DSM_PATH_CHECK_NOW,
+	[IO_RESULT] = DSM_PATH_IO_RESULT,
+	[IO_LOST] = DSM_PATH_IO_RESULT,
+	[IO_TIMEOUT] = DSM_PATH_IO_RESULT,
+	[IO_KERNEL_FAIL] = DSM_PATH_IO_RESULT,
 	[ALUA] = DSM_PATH_ALUA,
 	[HINT] = DSM_PATH_IDENTITY_HINT,
 	[ADMIN_FAIL] = DSM_PATH_ADMIN_FAIL,
@@ -419,47 +419,47 @@ static const enum dsm_path_event_kind kinds[] = {
 	[TICK] = DSM_PATH_TICK,
 	[TICK_AT_WAKE] = DSM_PATH_TICK,
 	[REMOVE] = DSM_PATH_REMOVE,
-	[OLD_ANSWER] = DSM_PATH_PROBE_DONE,
+	[STALE_PROBE] = DSM_PATH_PROBE_DONE,
 };
 
-struct story {
+struct fixture {
 	struct dsm_path path;
 	uint64_t now_ms;
 	unsigned int others;
 };
 
-static uint32_t feed(struct story *story, const struct step *step)
+static uint32_t feed(struct fixture *fixture, const struct step *step)
 {
-	const bool ruled = step->feed == CHECK || step->feed == VERDICT ||
-			   step->feed == VERDICT_LOST || step->feed == VERDICT_TIMEOUT ||
-			   step->feed == VERDICT_KERNEL;
-	const struct dsm_unit unit = sample_unit((enum sample)step->number);
+	const bool has_rule = step->feed == CHECK || step->feed == IO_RESULT ||
+			   step->feed == IO_LOST || step->feed == IO_TIMEOUT ||
+			   step->feed == IO_KERNEL_FAIL;
+	const struct dsm_lun unit = sample_lun((enum sample)step->number);
 	const struct dsm_port port = { .alua = true,
 				       .state = (enum dsm_alua_state)step->number };
 	struct dsm_path_event event = {
 		.kind = kinds[step->feed],
 		.nexus = step->feed == NEXUS_UP	  ? (uint32_t)step->number :
-			 step->feed == OLD_ANSWER ? (uint32_t)step->number :
-						    story->path.nexus,
+			 step->feed == STALE_PROBE ? (uint32_t)step->number :
+						    fixture->path.nexus,
 		.unit = &unit,
 		.port = &port,
-		.rule = ruled ? rule_of(step->feed, step->number) : NULL,
+		.rule = has_rule ? rule_of(step->feed, step->number) : NULL,
 		.error = step->number,
 		.before_io = step->feed == HINT && step->number,
 		.other_unit = step->feed == CHECK_OTHER,
 	};
 
-	story->now_ms += step->after_ms;
+	fixture->now_ms += step->after_ms;
 	if (step->feed == OTHERS)
-		story->others = (unsigned int)step->number;
+		fixture->others = (unsigned int)step->number;
 	if (step->feed == TICK_AT_WAKE) {
-		assert_true(story->path.has_wake);
-		assert_int_equal(story->path.wake_ms - story->now_ms, step->number);
-		story->now_ms = story->path.wake_ms;
+		assert_true(fixture->path.has_wake);
+		assert_int_equal(fixture->path.wake_ms - fixture->now_ms, step->number);
+		fixture->now_ms = fixture->path.wake_ms;
 	}
-	event.now_ms = story->now_ms;
-	event.other_usable = story->others;
-	return dsm_path_handle(&story->path, &event);
+	event.now_ms = fixture->now_ms;
+	event.other_usable = fixture->others;
+	return dsm_path_handle(&fixture->path, &event);
 }
 
 static bool is_last(const struct step *step, size_t index)
@@ -471,48 +471,48 @@ static bool is_last(const struct step *step, size_t index)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct story story = { .now_ms = 100000, .others = row->others };
+	struct fixture fixture = { .now_ms = 100000, .others = row->others };
 
-	dsm_path_init(&story.path, &dsm_path_defaults, story.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
 	for (size_t i = 0; !is_last(&row->steps[i], i); i++) {
 		const struct step *step = &row->steps[i];
-		const bool served = dsm_path_in_service(&story.path);
-		const uint32_t todo = feed(&story, step);
+		const bool served = dsm_path_in_service(&fixture.path);
+		const uint32_t todo = feed(&fixture, step);
 
-		if (todo != step->todo || story.path.state != step->state ||
-		    story.path.reason != step->reason)
+		if (todo != step->todo || fixture.path.state != step->state ||
+		    fixture.path.reason != step->reason)
 			fail_msg("step %zu: to do %#x (not %#x), state %s: %s", i, todo, step->todo,
-				 dsm_path_state_name(story.path.state),
-				 dsm_path_reason_text(story.path.reason));
+				 dsm_path_state_name(fixture.path.state),
+				 dsm_path_reason_text(fixture.path.reason));
 		/*
 		 * ADMIT and WITHDRAW are returned exactly when the path enters or leaves service.
 		 */
-		assert_int_equal(!served && dsm_path_in_service(&story.path),
+		assert_int_equal(!served && dsm_path_in_service(&fixture.path),
 				 (todo & DO(ADMIT)) != 0);
-		assert_int_equal(served && !dsm_path_in_service(&story.path),
+		assert_int_equal(served && !dsm_path_in_service(&fixture.path),
 				 (todo & DO(WITHDRAW)) != 0);
-		if (dsm_path_in_service(&story.path))
-			assert_true(story.path.verified && story.path.nexus_up);
+		if (dsm_path_in_service(&fixture.path))
+			assert_true(fixture.path.verified && fixture.path.nexus_up);
 	}
 }
 
 /* Frequent path errors make the path marginal, but rare ones do not. */
-static void check_error_rate(void **state)
+static void high_error_rate_makes_path_marginal(void **state)
 {
-	const struct step error = { 10, VERDICT, SENSE(0xb, 0x4b, 0), 0, 0, 0 };
+	const struct step error = { 10, IO_RESULT, SENSE(0xb, 0x4b, 0), 0, 0, 0 };
 	const struct step start[] = { START };
-	struct story story = { .now_ms = 5, .others = 1 };
-	struct story slow;
+	struct fixture fixture = { .now_ms = 5, .others = 1 };
+	struct fixture slow;
 
-	dsm_path_init(&story.path, &dsm_path_defaults, story.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
-		feed(&story, &start[i]);
-	slow = story;
+		feed(&fixture, &start[i]);
+	slow = fixture;
 	for (unsigned int i = 1; i < dsm_path_defaults.marginal_errors; i++)
-		assert_int_equal(feed(&story, &error), 0);
-	assert_int_equal(feed(&story, &error), DO(WITHDRAW) | DO(LOG));
-	assert_int_equal(story.path.state, S(MARGINAL));
-	assert_int_equal(story.path.reason, Y(ERROR_RATE));
+		assert_int_equal(feed(&fixture, &error), 0);
+	assert_int_equal(feed(&fixture, &error), DO(WITHDRAW) | DO(LOG));
+	assert_int_equal(fixture.path.state, S(MARGINAL));
+	assert_int_equal(fixture.path.reason, Y(ERROR_RATE));
 	for (unsigned int i = 0; i < 200; i++) {
 		slow.now_ms += 2000;
 		feed(&slow, &error);
@@ -521,79 +521,79 @@ static void check_error_rate(void **state)
 }
 
 /* If a standby port does not report the capacity, the path keeps the known value. */
-static void check_silent_standby(void **state)
+static void standby_without_capacity_keeps_known_capacity(void **state)
 {
 	const struct step start[] = { START };
 	const struct step hint = { 5000, HINT, 0, 0, 0, 0 };
-	const struct step silent = { 5, PROBE_DONE, UNIT_SILENT_STANDBY, 0, 0, 0 };
-	struct story story = { .now_ms = 5, .others = 1 };
+	const struct step silent = { 5, PROBE_DONE, LUN_STANDBY_NO_SIZE, 0, 0, 0 };
+	struct fixture fixture = { .now_ms = 5, .others = 1 };
 
-	dsm_path_init(&story.path, &dsm_path_defaults, story.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
-		feed(&story, &start[i]);
-	assert_int_equal(feed(&story, &hint), DO(PROBE));
-	assert_int_equal(feed(&story, &silent), DO(UPDATE) | DO(LOG));
-	assert_int_equal(story.path.state, S(STANDBY));
-	assert_int_equal(story.path.unit.geometry.capacity_blocks, 1000);
-	assert_true(dsm_path_in_service(&story.path));
-	assert_false(dsm_path_carries_io(&story.path));
+		feed(&fixture, &start[i]);
+	assert_int_equal(feed(&fixture, &hint), DO(PROBE));
+	assert_int_equal(feed(&fixture, &silent), DO(UPDATE) | DO(LOG));
+	assert_int_equal(fixture.path.state, S(STANDBY));
+	assert_int_equal(fixture.path.unit.geometry.capacity_blocks, 1000);
+	assert_true(dsm_path_in_service(&fixture.path));
+	assert_false(dsm_path_carries_io(&fixture.path));
 }
 
 /* The check of a working path may be delayed slightly, but that of a failed path may not. */
-static void check_slack(void **state)
+static void only_working_path_has_timer_slack(void **state)
 {
 	const struct step start[] = { START };
 	const struct step tick = { 0, TICK_AT_WAKE, 5000, 0, 0, 0 };
 	const struct step bad = { 2, CHECK, SENSE(4, 0x44, 0), 0, 0, 0 };
-	struct story story = { .now_ms = 5, .others = 1 };
+	struct fixture fixture = { .now_ms = 5, .others = 1 };
 
-	dsm_path_init(&story.path, &dsm_path_defaults, story.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
-		feed(&story, &start[i]);
-	assert_in_range(story.path.slack_ms, 100, 1000);
-	assert_int_equal(feed(&story, &tick), DO(CHECK));
-	assert_in_range(story.path.slack_ms, 100, 1000);
-	feed(&story, &bad);
-	assert_int_equal(story.path.state, S(FAILED));
-	assert_int_equal(story.path.slack_ms, 0);
+		feed(&fixture, &start[i]);
+	assert_in_range(fixture.path.slack_ms, 100, 1000);
+	assert_int_equal(feed(&fixture, &tick), DO(CHECK));
+	assert_in_range(fixture.path.slack_ms, 100, 1000);
+	feed(&fixture, &bad);
+	assert_int_equal(fixture.path.state, S(FAILED));
+	assert_int_equal(fixture.path.slack_ms, 0);
 }
 
-static void check_retime(void **state)
+static void config_change_reschedules_checks(void **state)
 {
 	const struct step start[] = { START };
-	const struct step ask = { 0, ASK, 0, 0, 0, 0 };
+	const struct step ask = { 0, CHECK_NOW, 0, 0, 0, 0 };
 	const struct step bad = { 0, CHECK, SENSE(4, 0x44, 0), 0, 0, 0 };
 	const struct step tick = { 0, TICK_AT_WAKE, 300, 0, 0, 0 };
 	struct dsm_path_config config = dsm_path_defaults;
-	struct story story = { .now_ms = 5, .others = 1 };
+	struct fixture fixture = { .now_ms = 5, .others = 1 };
 
 	config.verify = false;
 	config.retry_first_ms = 4000;
-	dsm_path_init(&story.path, &config, story.now_ms);
+	dsm_path_init(&fixture.path, &config, fixture.now_ms);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
-		feed(&story, &start[i]);
-	assert_false(story.path.has_wake);
+		feed(&fixture, &start[i]);
+	assert_false(fixture.path.has_wake);
 
 	config.verify = true;
-	dsm_path_retime(&story.path, story.now_ms);
-	assert_int_equal(story.path.wake_ms, story.now_ms + 5000);
-	dsm_path_retime(&story.path, story.now_ms + 1000); /* a reload must not postpone a check */
-	assert_int_equal(story.path.wake_ms, story.now_ms + 5000);
+	dsm_path_retime(&fixture.path, fixture.now_ms);
+	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 5000);
+	dsm_path_retime(&fixture.path, fixture.now_ms + 1000); /* a reload must not postpone a check */
+	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 5000);
 	config.verify_period_ms = 700;
-	dsm_path_retime(&story.path, story.now_ms);
-	assert_int_equal(story.path.wake_ms, story.now_ms + 700);
+	dsm_path_retime(&fixture.path, fixture.now_ms);
+	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 700);
 	config.verify = false;
-	dsm_path_retime(&story.path, story.now_ms);
-	assert_false(story.path.has_wake);
+	dsm_path_retime(&fixture.path, fixture.now_ms);
+	assert_false(fixture.path.has_wake);
 
-	feed(&story, &ask);
-	feed(&story, &bad);
-	assert_int_equal(story.path.wake_ms, story.now_ms + 4000);
+	feed(&fixture, &ask);
+	feed(&fixture, &bad);
+	assert_int_equal(fixture.path.wake_ms, fixture.now_ms + 4000);
 	config.retry_max_ms = 300;
-	dsm_path_retime(&story.path, story.now_ms);
+	dsm_path_retime(&fixture.path, fixture.now_ms);
 	for (int i = 0; i < 3; i++) {
-		assert_int_equal(feed(&story, &tick), DO(CHECK));
-		feed(&story, &bad);
+		assert_int_equal(feed(&fixture, &tick), DO(CHECK));
+		feed(&fixture, &bad);
 	}
 }
 
@@ -605,9 +605,9 @@ int main(void)
 		tests[i] = (struct CMUnitTest){ .name = rows[i].name,
 						.test_func = check_row,
 						.initial_state = (void *)&rows[i] };
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(check_error_rate);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(check_silent_standby);
-	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(check_slack);
-	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(check_retime);
+	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(high_error_rate_makes_path_marginal);
+	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(standby_without_capacity_keeps_known_capacity);
+	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(only_working_path_has_timer_slack);
+	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(config_change_reschedules_checks);
 	return cmocka_run_group_tests_name("dsm path", tests, NULL, NULL);
 }

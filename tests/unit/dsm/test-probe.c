@@ -20,117 +20,117 @@
 
 #include "captured.h"
 
-struct answer {
+struct response {
 	uint8_t opcode;
 	uint8_t page;  /* VPD page (0xff: standard INQUIRY), or MAINTENANCE IN service action */
 	const uint8_t *data;
 	size_t length;
 };
 
-#define ANSWER(opcode, page, array) { opcode, page, array, sizeof(array) }
-#define VPD(page, array) ANSWER(SCSI_INQUIRY, page, array)
+#define RESPONSE(opcode, page, array) { opcode, page, array, sizeof(array) }
+#define VPD(page, array) RESPONSE(SCSI_INQUIRY, page, array)
 
 /* Unlisted commands fail with 5/20/00, except TEST UNIT READY and START STOP UNIT. */
-static const struct answer tgt[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
+static const struct response tgt[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	VPD(0x00, tgt_vpd_00),
 	VPD(0x83, tgt_vpd_83),
 	VPD(0x80, tgt_vpd_80),
 	VPD(0xb0, tgt_vpd_b0),
 	VPD(0xb1, tgt_vpd_b1),
 	VPD(0xb2, tgt_vpd_b2),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, tgt_capacity_16),
-	ANSWER(SCSI_MODE_SENSE_6, 0, tgt_mode_6),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, tgt_capacity_16),
+	RESPONSE(SCSI_MODE_SENSE_6, 0, tgt_mode_6),
 	{ 0 },
 };
-static const struct answer tgt_thin[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
+static const struct response tgt_thin[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	VPD(0x00, tgt_vpd_00),
 	VPD(0x83, tgt_thin_vpd_83),
 	VPD(0x80, tgt_thin_vpd_80),
 	VPD(0xb0, tgt_thin_vpd_b0),
 	VPD(0xb1, tgt_vpd_b1),
 	VPD(0xb2, tgt_thin_vpd_b2),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, tgt_thin_capacity_16),
-	ANSWER(SCSI_MODE_SENSE_6, 0, tgt_mode_6),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, tgt_thin_capacity_16),
+	RESPONSE(SCSI_MODE_SENSE_6, 0, tgt_mode_6),
 	{ 0 },
 };
-static const struct answer tgt_controller[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, tgt_controller_inquiry),
+static const struct response tgt_controller[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, tgt_controller_inquiry),
 	{ 0 },
 };
-static const struct answer istgt[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, istgt_inquiry),
+static const struct response istgt[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, istgt_inquiry),
 	VPD(0x00, istgt_vpd_00),
 	VPD(0x83, istgt_vpd_83),
 	VPD(0x80, istgt_vpd_80),
 	VPD(0xb0, istgt_vpd_b0),
 	VPD(0xb1, istgt_vpd_b1),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, istgt_capacity_16),
-	ANSWER(SCSI_MODE_SENSE_6, 0, istgt_mode_6),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, istgt_capacity_16),
+	RESPONSE(SCSI_MODE_SENSE_6, 0, istgt_mode_6),
 	{ 0 },
 };
-static const struct answer lio[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, lio_inquiry),
+static const struct response lio[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, lio_inquiry),
 	VPD(0x00, lio_vpd_00),
 	VPD(0x83, lio_vpd_83),
 	VPD(0x80, lio_vpd_80),
 	VPD(0xb0, lio_vpd_b0),
 	VPD(0xb1, lio_vpd_b1),
 	VPD(0xb2, lio_vpd_b2),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, lio_capacity_16),
-	ANSWER(SCSI_MODE_SENSE_6, 0, lio_mode_6),
-	ANSWER(SCSI_MAINTENANCE_IN, 0x2a, lio_rtpg_extended),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, lio_capacity_16),
+	RESPONSE(SCSI_MODE_SENSE_6, 0, lio_mode_6),
+	RESPONSE(SCSI_MAINTENANCE_IN, 0x2a, lio_rtpg_extended),
 	{ 0 },
 };
 /* A target that supports only the short RTPG format. */
-static const struct answer lio_short[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, lio_inquiry),
+static const struct response lio_short[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, lio_inquiry),
 	VPD(0x00, lio_vpd_00),
 	VPD(0x83, lio_vpd_83),
 	VPD(0x80, lio_vpd_80),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, lio_capacity_16),
-	ANSWER(SCSI_MODE_SENSE_10, 0, istgt_mode_10),
-	ANSWER(SCSI_MAINTENANCE_IN, 0x0a, lio_rtpg),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, lio_capacity_16),
+	RESPONSE(SCSI_MODE_SENSE_10, 0, istgt_mode_10),
+	RESPONSE(SCSI_MAINTENANCE_IN, 0x0a, lio_rtpg),
 	{ 0 },
 };
 /* A target that predates page B2h: LBPME and a limit in page B0h imply UNMAP. */
-static const struct answer old_thin[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, lio_inquiry),
+static const struct response old_thin[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, lio_inquiry),
 	VPD(0x00, istgt_vpd_00),
 	VPD(0x83, tgt_vpd_83),
 	VPD(0x80, lio_vpd_80),
 	VPD(0xb0, lio_vpd_b0),
 	VPD(0xb1, lio_vpd_b1),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, lio_capacity_16),
-	ANSWER(SCSI_MODE_SENSE_6, 0, lio_mode_6),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, lio_capacity_16),
+	RESPONSE(SCSI_MODE_SENSE_6, 0, lio_mode_6),
 	{ 0 },
 };
 /* A minimal SCSI-2 disk. */
-static const struct answer bare[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
-	ANSWER(SCSI_READ_CAPACITY_10, 0, tgt_capacity_10),
+static const struct response bare[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
+	RESPONSE(SCSI_READ_CAPACITY_10, 0, tgt_capacity_10),
 	{ 0 },
 };
 /* A target that returns standard INQUIRY data for every VPD page. */
-static const struct answer deaf[] = {
-	ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
+static const struct response ignores_evpd[] = {
+	RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	VPD(0x00, tgt_inquiry),
 	VPD(0x83, tgt_inquiry),
 	VPD(0x80, tgt_inquiry),
-	ANSWER(SCSI_SERVICE_ACTION_IN_16, 0, tgt_capacity_10),
-	ANSWER(SCSI_READ_CAPACITY_10, 0, tgt_capacity_10),
-	ANSWER(SCSI_MODE_SENSE_6, 0, tgt_capacity_10),
+	RESPONSE(SCSI_SERVICE_ACTION_IN_16, 0, tgt_capacity_10),
+	RESPONSE(SCSI_READ_CAPACITY_10, 0, tgt_capacity_10),
+	RESPONSE(SCSI_MODE_SENSE_6, 0, tgt_capacity_10),
 	{ 0 },
 };
 /* A target that returns no data for INQUIRY. */
-static const struct answer mute[] = {
+static const struct response empty_inquiry[] = {
 	{ SCSI_INQUIRY, 0xff, NULL, 0 },
 	{ 0 },
 };
 
 /* Error injection: the first @times commands with @opcode (0xff: any) have this outcome. */
-struct trouble {
+struct injection {
 	uint8_t opcode;
 	unsigned int times;
 	struct dsm_outcome outcome;
@@ -142,38 +142,38 @@ struct trouble {
 	  .sense = { .valid = true, .key = (key_), .asc = (asc_), .ascq = (ascq_) } }
 
 struct target {
-	const struct answer *answers;
-	struct trouble troubles[2];
+	const struct response *responses;
+	struct injection injections[2];
 	struct dsm_outcome outcome;
 	const uint8_t *data;
 	uint32_t length;
 };
 
-static bool is_for(const struct answer *answer, const uint8_t *cdb)
+static bool is_for(const struct response *response, const uint8_t *cdb)
 {
-	if (answer->opcode != cdb[0])
+	if (response->opcode != cdb[0])
 		return false;
 	if (cdb[0] == SCSI_INQUIRY)
-		return answer->page == (cdb[1] & 1 ? cdb[2] : 0xff);
-	return cdb[0] != SCSI_MAINTENANCE_IN || answer->page == cdb[1];
+		return response->page == (cdb[1] & 1 ? cdb[2] : 0xff);
+	return cdb[0] != SCSI_MAINTENANCE_IN || response->page == cdb[1];
 }
 
-static void answer(struct target *target, const struct dsm_probe_command *command)
+static void response(struct target *target, const struct dsm_probe_command *command)
 {
 	target->data = NULL;
 	target->length = 0;
 	memset(&target->outcome, 0, sizeof(target->outcome));
-	for (size_t i = 0; i < ARRAY_SIZE(target->troubles); i++) {
-		struct trouble *trouble = &target->troubles[i];
+	for (size_t i = 0; i < ARRAY_SIZE(target->injections); i++) {
+		struct injection *injection = &target->injections[i];
 
-		if (trouble->times == 0 ||
-		    (trouble->opcode != 0xff && trouble->opcode != command->cdb[0]))
+		if (injection->times == 0 ||
+		    (injection->opcode != 0xff && injection->opcode != command->cdb[0]))
 			continue;
-		trouble->times--;
-		target->outcome = trouble->outcome;
+		injection->times--;
+		target->outcome = injection->outcome;
 		return;
 	}
-	for (const struct answer *one = target->answers; one->opcode; one++) {
+	for (const struct response *one = target->responses; one->opcode; one++) {
 		if (!is_for(one, command->cdb))
 			continue;
 		target->data = one->data;
@@ -208,7 +208,7 @@ static int run_probe(struct dsm_probe *probe, struct target *target, struct run 
 			run->commands++;
 			assert_true(probe->command.data_in_length <= DSM_PROBE_DATA_MAX);
 			assert_true(probe->command.timeout_ms > 0);
-			answer(target, &probe->command);
+			response(target, &probe->command);
 			event = (struct dsm_probe_event){
 				.kind = DSM_PROBE_RESULT,
 				.now_ms = event.now_ms + 1,
@@ -228,64 +228,64 @@ static int run_probe(struct dsm_probe *probe, struct target *target, struct run 
 /*
  * A pipelined batch. Its responses are used in order; at the first mismatch the rest is discarded.
  */
-struct volley {
+struct batch {
 	struct dsm_probe_command commands[16];
-	struct target answers[16];
+	struct target responses[16];
 	size_t count;
 	size_t next;
 	unsigned int sent;
 };
 
-static void fire(struct volley *volley, const struct dsm_probe *probe, struct target *target)
+static void send_batch(struct batch *batch, const struct dsm_probe *probe, struct target *target)
 {
-	volley->commands[0] = probe->command;
-	volley->count = 1 + dsm_probe_ahead(probe, volley->commands + 1,
-					    ARRAY_SIZE(volley->commands) - 1);
-	volley->next = 0;
-	volley->sent++;
-	for (size_t i = 0; i < volley->count; i++) {
-		assert_true(volley->commands[i].timeout_ms > 0);
-		answer(target, &volley->commands[i]);
-		volley->answers[i] = *target;
+	batch->commands[0] = probe->command;
+	batch->count = 1 + dsm_probe_ahead(probe, batch->commands + 1,
+					    ARRAY_SIZE(batch->commands) - 1);
+	batch->next = 0;
+	batch->sent++;
+	for (size_t i = 0; i < batch->count; i++) {
+		assert_true(batch->commands[i].timeout_ms > 0);
+		response(target, &batch->commands[i]);
+		batch->responses[i] = *target;
 	}
 }
 
-static const struct target *ask(struct volley *volley, const struct dsm_probe *probe,
+static const struct target *next_response(struct batch *batch, const struct dsm_probe *probe,
 				struct target *target)
 {
-	if (volley->next == volley->count ||
-	    memcmp(volley->commands[volley->next].cdb, probe->command.cdb, SCSI_CDB_SIZE) != 0)
-		fire(volley, probe, target);
-	return &volley->answers[volley->next++];
+	if (batch->next == batch->count ||
+	    memcmp(batch->commands[batch->next].cdb, probe->command.cdb, SCSI_CDB_SIZE) != 0)
+		send_batch(batch, probe, target);
+	return &batch->responses[batch->next++];
 }
 
 /* Run the probe with pipelining and return its result. @batches receives the number of batches. */
-static int run_ahead(struct dsm_probe *probe, struct target *target, unsigned int *volleys)
+static int run_pipelined(struct dsm_probe *probe, struct target *target, unsigned int *batches)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = 1000 };
-	struct volley volley = { 0 };
+	struct batch batch = { 0 };
 	struct fault fault = { 0 };
-	const struct target *came;
+	const struct target *received;
 	int action;
 
 	while ((action = dsm_probe_handle(probe, &event, &fault)) == DSM_PROBE_SEND ||
 	       action == DSM_PROBE_SLEEP) {
 		if (action == DSM_PROBE_SLEEP) {
-			volley.count = volley.next;
+			batch.count = batch.next;
 			event.kind = DSM_PROBE_TICK;
 			event.now_ms = probe->series.wake_ms;
 			continue;
 		}
-		came = ask(&volley, probe, target);
+		received = next_response(&batch, probe, target);
 		event = (struct dsm_probe_event){
 			.kind = DSM_PROBE_RESULT,
 			.now_ms = event.now_ms + 1,
-			.outcome = came->outcome,
-			.data = came->data,
-			.data_length = came->length,
+			.outcome = received->outcome,
+			.data = received->data,
+			.data_length = received->length,
 		};
 	}
-	*volleys = volley.sent;
+	*batches = batch.sent;
 	return action;
 }
 
@@ -308,79 +308,79 @@ struct row {
 #define LIO_WWID "360014055cafe00112233445566778899"
 
 static const struct row rows[] = {
-	{ "tgt", { .answers = tgt }, DSM_PROBE_DONE, 11, TGT_WWID, 131072, 512, 0, 0 },
+	{ "tgt", { .responses = tgt }, DSM_PROBE_DONE, 11, TGT_WWID, 131072, 512, 0, 0 },
 	{ "tgt, with its power on attention",
-	  { .answers = tgt, .troubles = { { SCSI_TEST_UNIT_READY, 1, SENSE(6, 0x29, 0) } } },
+	  { .responses = tgt, .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(6, 0x29, 0) } } },
 	  DSM_PROBE_DONE, 12, TGT_WWID, 131072, 512, 0, RESET_EVENTS },
-	{ "tgt's controller is no disk", { .answers = tgt_controller }, -ENOTSUP, 2,
+	{ "tgt's controller is no disk", { .responses = tgt_controller }, -ENOTSUP, 2,
 	  "INQUIRY: device type 0ch is no disk", 0, 0, 0, 0 },
-	{ "istgt has no page B2h", { .answers = istgt }, DSM_PROBE_DONE, 10, ISTGT_WWID, 131072,
+	{ "istgt has no page B2h", { .responses = istgt }, DSM_PROBE_DONE, 10, ISTGT_WWID, 131072,
 	  512, 0, 0 },
-	{ "LIO, with its port group", { .answers = lio }, DSM_PROBE_DONE, 12, LIO_WWID, 262144,
+	{ "LIO, with its port group", { .responses = lio }, DSM_PROBE_DONE, 12, LIO_WWID, 262144,
 	  4096, DSM_ALUA_OPTIMIZED, 0 },
-	{ "LIO, short form of RTPG, MODE SENSE (10) only, no B pages", { .answers = lio_short },
+	{ "LIO, short form of RTPG, MODE SENSE (10) only, no B pages", { .responses = lio_short },
 	  DSM_PROBE_DONE, 14, LIO_WWID, 262144, 4096, DSM_ALUA_OPTIMIZED, 0 },
-	{ "as little as there can be", { .answers = bare }, DSM_PROBE_DONE, 10, "", 131072, 512, 0,
+	{ "as little as there can be", { .responses = bare }, DSM_PROBE_DONE, 10, "", 131072, 512, 0,
 	  0 },
-	{ "one that ignores EVPD and sends short answers", { .answers = deaf }, DSM_PROBE_DONE, 9,
+	{ "one that ignores EVPD and sends short answers", { .responses = ignores_evpd }, DSM_PROBE_DONE, 9,
 	  "", 131072, 512, 0, 0 },
-	{ "one that answers nothing", { .answers = mute }, -EPROTO, 2,
+	{ "one that answers nothing", { .responses = empty_inquiry }, -EPROTO, 2,
 	  "INQUIRY: 0 bytes are no answer", 0, 0, 0, 0 },
-	{ "no such LUN", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(5, 0x25, 0) } } }, -ENODEV, 1,
+	{ "no such LUN", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(5, 0x25, 0) } } }, -ENODEV, 1,
 	  "TEST UNIT READY: sense 5/25/00 logical unit not supported", 0, 0, 0,
 	  DSM_EVENT_IDENT_FIRST | DSM_EVENT_LUNS },
-	{ "no medium", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 0x3a, 0) } } }, -ENOMEDIUM, 1,
+	{ "no medium", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 0x3a, 0) } } }, -ENOMEDIUM, 1,
 	  "TEST UNIT READY: sense 2/3a/00 medium not present", 0, 0, 0, DSM_EVENT_MEDIUM },
-	{ "becoming ready for three seconds", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, 3, SENSE(2, 4, 1) } } }, DSM_PROBE_DONE, 14,
+	{ "becoming ready for three seconds", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, 3, SENSE(2, 4, 1) } } }, DSM_PROBE_DONE, 14,
 	  TGT_WWID, 131072, 512, 0, 0 },
-	{ "never ready", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 1) } } }, -EAGAIN, 30,
+	{ "never ready", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 1) } } }, -EAGAIN, 30,
 	  "TEST UNIT READY: sense 2/04/01 becoming ready", 0, 0, 0, 0 },
-	{ "an attention that never ends", { .answers = tgt,
-	  .troubles = { { 0xff, NEVER, SENSE(6, 0x3f, 0) } } }, -EAGAIN, 14,
+	{ "an attention that never ends", { .responses = tgt,
+	  .injections = { { 0xff, NEVER, SENSE(6, 0x3f, 0) } } }, -EAGAIN, 14,
 	  "TEST UNIT READY: sense 6/3f/00 unit attention", 0, 0, 0, DSM_EVENT_ATTENTION },
-	{ "an attention in the middle is no refusal", { .answers = tgt,
-	  .troubles = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x2a, 9) } } }, DSM_PROBE_DONE, 12,
+	{ "an attention in the middle is no refusal", { .responses = tgt,
+	  .injections = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x2a, 9) } } }, DSM_PROBE_DONE, 12,
 	  TGT_WWID, 131072, 512, 0, DSM_EVENT_ATTENTION | DSM_EVENT_CAPACITY },
-	{ "another unit may answer in the middle: from the beginning", { .answers = tgt,
-	  .troubles = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x3f, 5) } } }, DSM_PROBE_DONE, 21,
+	{ "another unit may answer in the middle: from the beginning", { .responses = tgt,
+	  .injections = { { SCSI_MODE_SENSE_6, 1, SENSE(6, 0x3f, 5) } } }, DSM_PROBE_DONE, 21,
 	  TGT_WWID, 131072, 512, 0, DSM_EVENT_ATTENTION | DSM_EVENT_IDENT_FIRST },
-	{ "stopped, and START is not allowed", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } }, -EAGAIN, 1,
+	{ "stopped, and START is not allowed", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } }, -EAGAIN, 1,
 	  "TEST UNIT READY: sense 2/04/02 initializing command required", 0, 0, 0, 0 },
-	{ "standby port of a unit without ALUA", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 0x0b) } } }, DSM_PROBE_DONE, 11,
+	{ "standby port of a unit without ALUA", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 0x0b) } } }, DSM_PROBE_DONE, 11,
 	  TGT_WWID, 131072, 512, DSM_ALUA_STANDBY, DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
-	{ "standby port that does not tell its size", { .answers = tgt,
-	  .troubles = { { SCSI_SERVICE_ACTION_IN_16, NEVER, SENSE(2, 4, 0x0b) },
+	{ "standby port that does not tell its size", { .responses = tgt,
+	  .injections = { { SCSI_SERVICE_ACTION_IN_16, NEVER, SENSE(2, 4, 0x0b) },
 			{ SCSI_READ_CAPACITY_10, NEVER, SENSE(2, 4, 0x0b) } } }, DSM_PROBE_DONE, 12,
 	  TGT_WWID, 0, 0, DSM_ALUA_OPTIMIZED, DSM_EVENT_PG_REFRESH | DSM_EVENT_STANDBY },
-	{ "reserved by another node: up", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
+	{ "reserved by another node: up", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
 			{ SCSI_MODE_SENSE_6, 1, { .status = SCSI_RESERVATION_CONFLICT } } } },
 	  DSM_PROBE_DONE, 12, TGT_WWID, 131072, 512, 0, DSM_EVENT_RESV_CHECK },
-	{ "reserved so that the size is not told", { .answers = tgt,
-	  .troubles = { { SCSI_SERVICE_ACTION_IN_16, 1, { .status = SCSI_RESERVATION_CONFLICT } },
+	{ "reserved so that the size is not told", { .responses = tgt,
+	  .injections = { { SCSI_SERVICE_ACTION_IN_16, 1, { .status = SCSI_RESERVATION_CONFLICT } },
 			{ SCSI_READ_CAPACITY_10, 1, { .status = SCSI_RESERVATION_CONFLICT } } } },
 	  -EBADE, 10, "READ CAPACITY (10): reservation conflict on a check", 0, 0, 0,
 	  DSM_EVENT_RESV_CHECK },
-	{ "the connection goes", { .answers = tgt,
-	  .troubles = { { SCSI_MODE_SENSE_6, 1, { .transport = DSM_TRANSPORT_LOST } } } },
+	{ "the connection goes", { .responses = tgt,
+	  .injections = { { SCSI_MODE_SENSE_6, 1, { .transport = DSM_TRANSPORT_LOST } } } },
 	  -ENOTCONN, 10, "MODE SENSE (6): connection lost", 0, 0, 0, 0 },
-	{ "no answer", { .answers = tgt,
-	  .troubles = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_TIMEOUT } } } },
+	{ "no answer", { .responses = tgt,
+	  .injections = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_TIMEOUT } } } },
 	  -ETIMEDOUT, 2, "INQUIRY: no answer in time", 0, 0, 0, 0 },
-	{ "an answer damaged once", { .answers = tgt,
-	  .troubles = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_CORRUPT } } } },
+	{ "an answer damaged once", { .responses = tgt,
+	  .injections = { { SCSI_INQUIRY, 1, { .transport = DSM_TRANSPORT_CORRUPT } } } },
 	  DSM_PROBE_DONE, 12, TGT_WWID, 131072, 512, 0, DSM_EVENT_PATH_ERROR },
-	{ "TEST UNIT READY unknown", { .answers = tgt,
-	  .troubles = { { SCSI_TEST_UNIT_READY, 1, SENSE(5, 0x20, 0) } } }, -EREMOTEIO, 1,
+	{ "TEST UNIT READY unknown", { .responses = tgt,
+	  .injections = { { SCSI_TEST_UNIT_READY, 1, SENSE(5, 0x20, 0) } } }, -EREMOTEIO, 1,
 	  "TEST UNIT READY: sense 5/20/00 invalid command operation code", 0, 0, 0, 0 },
-	{ "a block size of 520", { .answers = (const struct answer[]){
-	  ANSWER(SCSI_INQUIRY, 0xff, tgt_inquiry),
+	{ "a block size of 520", { .responses = (const struct response[]){
+	  RESPONSE(SCSI_INQUIRY, 0xff, tgt_inquiry),
 	  { SCSI_SERVICE_ACTION_IN_16, 0, (const uint8_t[]){ 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 2, 8 },
 	    12 }, { 0 } } }, -ENOTSUP, 6,
 	  "READ CAPACITY (16): a block size or capacity that pathd does not serve", 0, 0, 0, 0 },
@@ -408,16 +408,16 @@ static void check_row(void **state)
 	assert_int_equal(probe.unit.port.state, row->state);
 }
 
-static void check_row_ahead(void **state)
+static void check_row_pipelined(void **state)
 {
 	const struct row *row = *state;
 	struct target target = row->target;
 	struct dsm_probe probe;
-	unsigned int volleys;
+	unsigned int batches;
 
 	dsm_probe_init(&probe, NULL);
-	assert_int_equal(run_ahead(&probe, &target, &volleys), row->result);
-	assert_true(volleys <= row->commands);
+	assert_int_equal(run_pipelined(&probe, &target, &batches), row->result);
+	assert_true(batches <= row->commands);
 	if (row->result < 0)
 		return;
 	assert_string_equal(probe.unit.identity.wwid, row->text);
@@ -425,35 +425,35 @@ static void check_row_ahead(void **state)
 	assert_int_equal(probe.unit.port.state, row->state);
 }
 
-static void check_volleys(void **state)
+static void pipelining_needs_expected_number_of_batches(void **state)
 {
-	struct target calm[] = { { .answers = tgt }, { .answers = lio } };
-	struct target fresh = { .answers = lio, .troubles = {
+	struct target healthy[] = { { .responses = tgt }, { .responses = lio } };
+	struct target fresh = { .responses = lio, .injections = {
 		{ SCSI_TEST_UNIT_READY, 1, SENSE(6, 0x29, 0) } } };
-	struct target narrow = { .answers = tgt, .troubles = {
+	struct target small_queue = { .responses = tgt, .injections = {
 		{ SCSI_INQUIRY, 1, { .status = SCSI_TASK_SET_FULL } } } };
 	struct dsm_probe probe;
-	unsigned int volleys;
+	unsigned int batches;
 
-	for (size_t i = 0; i < ARRAY_SIZE(calm); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(healthy); i++) {
 		dsm_probe_init(&probe, NULL);
-		assert_int_equal(run_ahead(&probe, &calm[i], &volleys), DSM_PROBE_DONE);
-		assert_int_equal(volleys, 2);
+		assert_int_equal(run_pipelined(&probe, &healthy[i], &batches), DSM_PROBE_DONE);
+		assert_int_equal(batches, 2);
 	}
 	dsm_probe_init(&probe, NULL);
-	assert_int_equal(run_ahead(&probe, &fresh, &volleys), DSM_PROBE_DONE);
-	assert_int_equal(volleys, 3);
+	assert_int_equal(run_pipelined(&probe, &fresh, &batches), DSM_PROBE_DONE);
+	assert_int_equal(batches, 3);
 	/* After TASK SET FULL, all commands except the completed first one are sent singly. */
 	dsm_probe_init(&probe, NULL);
-	assert_int_equal(run_ahead(&probe, &narrow, &volleys), DSM_PROBE_DONE);
-	assert_int_equal(volleys, 11);
+	assert_int_equal(run_pipelined(&probe, &small_queue, &batches), DSM_PROBE_DONE);
+	assert_int_equal(batches, 11);
 }
 
-static void check_limits(void **state)
+static void probe_decodes_limits_of_each_target(void **state)
 {
-	struct target targets[] = { { .answers = tgt }, { .answers = tgt_thin }, { .answers = lio },
-				    { .answers = istgt }, { .answers = bare },
-				    { .answers = old_thin } };
+	struct target targets[] = { { .responses = tgt }, { .responses = tgt_thin }, { .responses = lio },
+				    { .responses = istgt }, { .responses = bare },
+				    { .responses = old_thin } };
 	struct dsm_probe probes[ARRAY_SIZE(targets)];
 	struct run run = { 0 };
 
@@ -475,13 +475,13 @@ static void check_limits(void **state)
 	assert_true(probes[5].unit.limits.unmap && !probes[5].unit.limits.unmap_write_same);
 }
 
-static void check_start(void **state)
+static void stopped_lun_is_started_once(void **state)
 {
 	const struct dsm_probe_config config = { .command_timeout_ms = 100,
 						 .ready_timeout_ms = 10000, .allow_start = true };
-	struct target target = { .answers = tgt, .troubles = {
+	struct target target = { .responses = tgt, .injections = {
 		{ SCSI_TEST_UNIT_READY, 1, SENSE(2, 4, 2) } } };
-	struct target stuck = { .answers = tgt, .troubles = {
+	struct target stuck = { .responses = tgt, .injections = {
 		{ SCSI_TEST_UNIT_READY, NEVER, SENSE(2, 4, 2) } } };
 	struct dsm_probe probe;
 	struct run run = { 0 };
@@ -496,10 +496,10 @@ static void check_start(void **state)
 }
 
 /* LIO hides the capacity under an exclusive access reservation until the path is registered. */
-static void check_hidden_size(void **state)
+static void reserved_capacity_is_deferred_if_register_first(void **state)
 {
 	struct dsm_probe_config config = dsm_probe_defaults;
-	struct target target = { .answers = lio, .troubles = {
+	struct target target = { .responses = lio, .injections = {
 		{ SCSI_SERVICE_ACTION_IN_16, NEVER, { .status = SCSI_RESERVATION_CONFLICT } },
 		{ SCSI_READ_CAPACITY_10, NEVER, { .status = SCSI_RESERVATION_CONFLICT } } } };
 	struct dsm_probe probe;
@@ -513,9 +513,9 @@ static void check_hidden_size(void **state)
 }
 
 /* With ->without_limits, the commands that read the limits are not sent. */
-static void check_without_limits(void **state)
+static void without_limits_skips_limit_pages(void **state)
 {
-	struct target target = { .answers = lio };
+	struct target target = { .responses = lio };
 	struct dsm_probe_config config = dsm_probe_defaults;
 	struct run with = { 0 }, without = { 0 };
 	struct dsm_probe probe;
@@ -532,9 +532,9 @@ static void check_without_limits(void **state)
 }
 
 /* Alternating errors must not keep the probe running indefinitely. */
-static void check_endless(void **state)
+static void alternating_errors_stop_at_command_limit(void **state)
 {
-	const struct dsm_outcome stories[] = { SENSE(6, 0x29, 0), SENSE(0xb, 0, 6) };
+	const struct dsm_outcome outcomes[] = { SENSE(6, 0x29, 0), SENSE(0xb, 0, 6) };
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = 1 };
 	unsigned int commands = 0;
 	struct dsm_probe probe;
@@ -545,7 +545,7 @@ static void check_endless(void **state)
 	action = dsm_probe_handle(&probe, &event, &fault);
 	event.kind = DSM_PROBE_RESULT;
 	while (action == DSM_PROBE_SEND && commands < 1000) {
-		event.outcome = stories[commands++ % 2];
+		event.outcome = outcomes[commands++ % 2];
 		action = dsm_probe_handle(&probe, &event, &fault);
 	}
 	assert_int_equal(action, -ELOOP);
@@ -553,7 +553,7 @@ static void check_endless(void **state)
 }
 
 /* Unexpected responses and ticks are ignored. */
-static void check_strays(void **state)
+static void unexpected_events_are_ignored(void **state)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_RESULT };
 	struct dsm_probe probe;
@@ -572,14 +572,14 @@ static void check_strays(void **state)
 
 /* ---- REPORT LUNS ---- */
 
-static uint64_t found_luns[DSM_SCAN_LUNS_FEW];
+static uint64_t found_luns[DSM_SCAN_LUNS_INITIAL];
 
 static int scan_once(struct dsm_scan *scan, const struct dsm_outcome *outcome, const void *data,
 		     size_t length, struct fault *fault)
 {
 	struct dsm_probe_event event = { .kind = DSM_PROBE_START, .now_ms = 5 };
 
-	dsm_scan_init(scan, NULL, found_luns, DSM_SCAN_LUNS_FEW);
+	dsm_scan_init(scan, NULL, found_luns, DSM_SCAN_LUNS_INITIAL);
 	assert_int_equal(dsm_scan_handle(scan, &event, fault), DSM_PROBE_SEND);
 	assert_int_equal(scan->command.cdb[0], SCSI_REPORT_LUNS);
 	event = (struct dsm_probe_event){ .kind = DSM_PROBE_RESULT, .now_ms = 6,
@@ -588,7 +588,7 @@ static int scan_once(struct dsm_scan *scan, const struct dsm_outcome *outcome, c
 	return dsm_scan_handle(scan, &event, fault);
 }
 
-static void check_scan(void **state)
+static void scan_handles_errors_and_duplicate_luns(void **state)
 {
 	const struct dsm_outcome good = { 0 };
 	const struct dsm_outcome attention = SENSE(6, 0x3f, 0x0e);
@@ -611,7 +611,7 @@ static void check_scan(void **state)
 	assert_int_equal(scan_once(&scan, &lost, NULL, 0, &fault), -ENOTCONN);
 	/* Duplicate LUNs, a well-known LUN, and a list longer than the allocation length. */
 	put_be32(many, 8 * 10000);
-	for (size_t i = 0; i < DSM_SCAN_LUNS_FEW; i++)
+	for (size_t i = 0; i < DSM_SCAN_LUNS_INITIAL; i++)
 		put_be16(many + 8 + 8 * i, i == 3 ? 0xc101 : (uint16_t)(i % 10));
 	assert_int_equal(scan_once(&scan, &good, many, sizeof(many), &fault), DSM_PROBE_DONE);
 	assert_int_equal(scan.count, 10);
@@ -620,41 +620,41 @@ static void check_scan(void **state)
 }
 
 /* All LUN encodings that a target may report. Of two for one number, the first is used. */
-static void check_scan_forms(void **state)
+static void scan_uses_first_encoding_of_each_lun(void **state)
 {
-	static const uint64_t told[] = {
+	static const uint64_t reported[] = {
 		0x0001000000000000, 0x00ff000000000000, 0x0100000000000000, 0x412c000000000000,
 		/* the first and the third, encoded differently */
 		0x4001000000000000, 0x4100000000000000,
 		0xd201000000000000, 0x8001000000000000, 0x0001000100000000, 0xc101000000000000,
 	};
-	static const uint64_t taken[] = {
+	static const uint64_t accepted[] = {
 		0x0001000000000000, 0x00ff000000000000, 0x0100000000000000, 0x412c000000000000,
 		0xd201000000000000,
 	};
 	const struct dsm_outcome good = { 0 };
-	uint8_t answer[DSM_SCAN_BYTES(ARRAY_SIZE(told))] = { 0 };
+	uint8_t response[DSM_SCAN_BYTES(ARRAY_SIZE(reported))] = { 0 };
 	struct dsm_scan scan;
 	struct fault fault = { 0 };
 
-	put_be32(answer, sizeof(told));
-	for (size_t i = 0; i < ARRAY_SIZE(told); i++)
-		put_be64(answer + 8 + 8 * i, told[i]);
-	assert_int_equal(scan_once(&scan, &good, answer, sizeof(answer), &fault), DSM_PROBE_DONE);
-	assert_int_equal(scan.count, ARRAY_SIZE(taken));
-	assert_memory_equal(scan.luns, taken, sizeof(taken));
+	put_be32(response, sizeof(reported));
+	for (size_t i = 0; i < ARRAY_SIZE(reported); i++)
+		put_be64(response + 8 + 8 * i, reported[i]);
+	assert_int_equal(scan_once(&scan, &good, response, sizeof(response), &fault), DSM_PROBE_DONE);
+	assert_int_equal(scan.count, ARRAY_SIZE(accepted));
+	assert_memory_equal(scan.luns, accepted, sizeof(accepted));
 	assert_int_equal(scan.unknown, 2);
 }
 
 int main(void)
 {
 	const struct CMUnitTest others[] = {
-		cmocka_unit_test(check_limits),  cmocka_unit_test(check_start),
-		cmocka_unit_test(check_hidden_size), cmocka_unit_test(check_without_limits),
-		cmocka_unit_test(check_endless),
-		cmocka_unit_test(check_strays),  cmocka_unit_test(check_scan),
-		cmocka_unit_test(check_scan_forms),
-		cmocka_unit_test(check_volleys),
+		cmocka_unit_test(probe_decodes_limits_of_each_target),  cmocka_unit_test(stopped_lun_is_started_once),
+		cmocka_unit_test(reserved_capacity_is_deferred_if_register_first), cmocka_unit_test(without_limits_skips_limit_pages),
+		cmocka_unit_test(alternating_errors_stop_at_command_limit),
+		cmocka_unit_test(unexpected_events_are_ignored),  cmocka_unit_test(scan_handles_errors_and_duplicate_luns),
+		cmocka_unit_test(scan_uses_first_encoding_of_each_lun),
+		cmocka_unit_test(pipelining_needs_expected_number_of_batches),
 	};
 	struct CMUnitTest tests[2 * ARRAY_SIZE(rows) + ARRAY_SIZE(others)];
 	char names[ARRAY_SIZE(rows)][128];
@@ -665,7 +665,7 @@ int main(void)
 						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
 		tests[2 * i + 1] = (struct CMUnitTest){ .name = names[i],
-							.test_func = check_row_ahead,
+							.test_func = check_row_pipelined,
 							.initial_state = (void *)&rows[i] };
 	}
 	memcpy(tests + 2 * ARRAY_SIZE(rows), others, sizeof(others));

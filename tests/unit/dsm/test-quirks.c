@@ -49,24 +49,24 @@ static void check_row(void **state)
 	assert_int_equal(identity.count, 1);
 	quirks = dsm_quirks(&identity, row->vendor);
 	assert_int_equal(quirks->no_ordered, row->lio);
-	assert_int_equal(quirks->checks_late, row->lio);
+	assert_int_equal(quirks->checks_at_execution, row->lio);
 	assert_int_equal(quirks->keeps_sender, row->tgt);
 	assert_int_equal(quirks->type,
 			 row->tgt ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS : SCSI_PR_TYPE_NONE);
 }
 
-static void disks_that_manage_an_array_are_known_by_product(void **state)
+static void management_luns_are_detected_by_product(void **state)
 {
-	assert_true(dsm_product_manages(&(struct dsm_product){ .product = "Universal Xport" }));
-	assert_true(dsm_product_manages(&(struct dsm_product){ .product = "LUNZ" }));
-	assert_false(dsm_product_manages(&(struct dsm_product){ .product = "VIRTUAL-DISK" }));
-	assert_false(dsm_product_manages(&(struct dsm_product){ .product = "" }));
+	assert_true(dsm_product_is_management(&(struct dsm_product){ .product = "Universal Xport" }));
+	assert_true(dsm_product_is_management(&(struct dsm_product){ .product = "LUNZ" }));
+	assert_false(dsm_product_is_management(&(struct dsm_product){ .product = "VIRTUAL-DISK" }));
+	assert_false(dsm_product_is_management(&(struct dsm_product){ .product = "" }));
 }
 
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		cmocka_unit_test(disks_that_manage_an_array_are_known_by_product),
+		cmocka_unit_test(management_luns_are_detected_by_product),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

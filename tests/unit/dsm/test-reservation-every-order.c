@@ -16,7 +16,7 @@
  */
 struct explorer {
 	uint8_t taken[DEPTH];
-	uint8_t ways[DEPTH];
+	uint8_t alternatives[DEPTH];
 	size_t depth;
 };
 
@@ -28,7 +28,7 @@ static uint32_t choose_next(void *owner, uint32_t count)
 	if (at == DEPTH || count < 2)
 		return 0;
 	explorer->depth++;
-	explorer->ways[at] = 2;
+	explorer->alternatives[at] = 2;
 	/*
 	 * Try only the first alternative and a late one: a short delay, or one that reorders
 	 * events.
@@ -36,12 +36,12 @@ static uint32_t choose_next(void *owner, uint32_t count)
 	return explorer->taken[at] == 0 ? 0 : count / 2 + (count > 2);
 }
 
-static bool turn_around(struct explorer *explorer)
+static bool backtrack(struct explorer *explorer)
 {
 	while (explorer->depth > 0) {
 		const size_t last = explorer->depth - 1;
 
-		if (explorer->taken[last] + 1 < explorer->ways[last]) {
+		if (explorer->taken[last] + 1 < explorer->alternatives[last]) {
 			explorer->taken[last]++;
 			explorer->depth = 0;
 			return true;
@@ -71,38 +71,38 @@ static const struct scene {
 	{ "released while a path is away", { { DOWN, A }, { RELEASE, A }, { UP, A } } },
 };
 
-static void give(struct rig *rig, enum node node, enum dsm_reservation_verb verb)
+static void issue_request(struct rig *rig, enum node node, enum dsm_reservation_op verb)
 {
-	const struct dsm_reservation_order order = {
+	const struct dsm_reservation_request order = {
 		.verb = verb,
 		.key = verb == DSM_RESERVATION_FENCE ? rig_key(1 - node, false) : 0,
 		.force = verb == DSM_RESERVATION_REKEY || verb == DSM_RESERVATION_RELEASE,
 	};
 
-	rig_order(rig, node, &order);
+	rig_request(rig, node, &order);
 }
 
-static void play(struct rig *rig, enum event event, enum node node)
+static void apply_event(struct rig *rig, enum event event, enum node node)
 {
 	switch (event) {
 	case END:
 		break;
 	case FENCE:
-		give(rig, node, DSM_RESERVATION_FENCE);
+		issue_request(rig, node, DSM_RESERVATION_FENCE);
 		break;
 	case LEAVE:
-		give(rig, node, DSM_RESERVATION_LEAVE);
+		issue_request(rig, node, DSM_RESERVATION_LEAVE);
 		break;
 	case JOIN:
-		give(rig, node, DSM_RESERVATION_JOIN);
+		issue_request(rig, node, DSM_RESERVATION_JOIN);
 		break;
 	case REKEY:
 		rig->nodes[node].config.key = rig_key(node, true);
 		rig_configure(rig, node);
-		give(rig, node, DSM_RESERVATION_REKEY);
+		issue_request(rig, node, DSM_RESERVATION_REKEY);
 		break;
 	case RELEASE:
-		give(rig, node, DSM_RESERVATION_RELEASE);
+		issue_request(rig, node, DSM_RESERVATION_RELEASE);
 		break;
 	case DOWN:
 		rig_down(rig, node, 0);
@@ -122,12 +122,12 @@ static void play(struct rig *rig, enum event event, enum node node)
 	}
 }
 
-static void play_scene(struct rig *rig, const struct scene *scene, struct explorer *explorer)
+static void run_scene(struct rig *rig, const struct scene *scene, struct explorer *explorer)
 {
 	rig->choose = choose_next;
 	rig->owner = explorer;
 	for (size_t i = 0; i < ARRAY_SIZE(scene->events) && scene->events[i].event != END; i++) {
-		play(rig, scene->events[i].event, scene->events[i].node);
+		apply_event(rig, scene->events[i].event, scene->events[i].node);
 		rig_write(rig, A);
 		rig_write(rig, B);
 		pass(rig, rig->choose(explorer, 2) ? 50 : 4);
@@ -150,8 +150,8 @@ static void check_scene(void **state)
 
 		do {
 			join_both(rig, targets[i]);
-			play_scene(rig, scene, &explorer);
-		} while (turn_around(&explorer));
+			run_scene(rig, scene, &explorer);
+		} while (backtrack(&explorer));
 	}
 	rig_free(rig);
 }

@@ -11,7 +11,7 @@
 
 static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 
-static void scenario_33_fenced_while_the_daemon_was_away(void **state)
+static void scenario_33_restarted_daemon_detects_fence(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t changes;
@@ -29,7 +29,7 @@ static void scenario_33_fenced_while_the_daemon_was_away(void **state)
 	}
 }
 
-static void scenario_36_41_fenced_at_once(void **state)
+static void scenario_36_41_fence_blocks_writes_immediately(void **state)
 {
 	struct rig *rig = *state;
 
@@ -43,7 +43,7 @@ static void scenario_36_41_fenced_at_once(void **state)
 	}
 }
 
-static void scenario_38_unit_without_abort(void **state)
+static void scenario_38_no_preempt_and_abort_follows_abort_option(void **state)
 {
 	static const struct {
 		uint32_t quirks;
@@ -62,14 +62,14 @@ static void scenario_38_unit_without_abort(void **state)
 		join_both(rig, rows[i].quirks);
 		rig->nodes[B].config.abort = rows[i].abort;
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), rows[i].result);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), rows[i].keys);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), rows[i].keys);
 	}
 }
 
 /* A write that the LUN has accepted must not reach the medium after the fence completes. */
-static void scenario_39_accepted_writes_end(void **state)
+static void scenario_39_accepted_write_never_commits_after_fence(void **state)
 {
-	const struct dsm_reservation_order fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false, false };
+	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_A, 0, false, false };
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
@@ -90,7 +90,7 @@ static void scenario_39_accepted_writes_end(void **state)
 	}
 }
 
-static void scenario_40_idle_node_finds_out(void **state)
+static void scenario_40_idle_node_detects_fence(void **state)
 {
 	struct rig *rig = *state;
 
@@ -102,7 +102,7 @@ static void scenario_40_idle_node_finds_out(void **state)
 	}
 }
 
-static void scenario_42_43_fenced_stays_fenced(void **state)
+static void scenario_42_43_fence_persists_until_unfence(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t changes;
@@ -133,11 +133,11 @@ static void scenario_42_43_fenced_stays_fenced(void **state)
 }
 
 /* LOGICAL UNIT NOT SUPPORTED on one path does not mean that the LUN lacks reservations. */
-static void a_unit_away_on_one_path_opens_nothing(void **state)
+static void lun_missing_on_one_path_keeps_io_blocked(void **state)
 {
 	const struct rig_plan plan = {
 		.times = 1,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.answer = { .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x2500 },
@@ -158,7 +158,7 @@ static void a_unit_away_on_one_path_opens_nothing(void **state)
 	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
 }
 
-static void a_reset_takes_another_path(void **state)
+static void lost_reset_or_flush_is_retried(void **state)
 {
 	struct rig *rig = *state;
 
@@ -177,7 +177,7 @@ static void a_reset_takes_another_path(void **state)
 }
 
 /* A reset aborts the commands of all nodes, so it must not be used if it is not needed. */
-static void no_reset_without_need(void **state)
+static void no_reset_if_preempt_and_abort_is_supported(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
 	struct rig *rig = *state;
@@ -191,9 +191,9 @@ static void no_reset_without_need(void **state)
 }
 
 /* The LUN stops responding after the first PERSISTENT RESERVE OUT. The request must time out. */
-static void no_order_waits_for_a_dead_unit(void **state)
+static void request_times_out_on_unresponsive_lun(void **state)
 {
-	const struct dsm_reservation_order orders[] = {
+	const struct dsm_reservation_request orders[] = {
 		{ DSM_RESERVATION_FENCE, KEY_A, 0, false, false },
 		{ .verb = DSM_RESERVATION_LEAVE },
 		{ .verb = DSM_RESERVATION_JOIN },
@@ -207,7 +207,7 @@ static void no_order_waits_for_a_dead_unit(void **state)
 		if (orders[i].verb == DSM_RESERVATION_JOIN)
 			assert_int_equal(tell(rig, B, DSM_RESERVATION_LEAVE, 0), 0);
 		from_ms = rig->now_ms;
-		assert_true(rig_order(rig, B, &orders[i]));
+		assert_true(rig_request(rig, B, &orders[i]));
 		while (rig->nodes[B].flight.command.data_out_length == 0)
 			pass(rig, 1);
 		for (uint8_t action = SCSI_PR_READ_KEYS; action <= SCSI_PR_READ_FULL_STATUS; action++)
@@ -225,11 +225,11 @@ static void no_order_waits_for_a_dead_unit(void **state)
 }
 
 /* A successful READ KEYS resets the count of transient errors. */
-static void hiccups_do_not_add_up(void **state)
+static void transient_errors_do_not_accumulate(void **state)
 {
 	const struct rig_plan busy = {
 		.times = 2,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.answer = { .status = SCSI_BUSY },
@@ -247,7 +247,7 @@ static void hiccups_do_not_add_up(void **state)
 }
 
 /* The node has no key under the new cluster ID, but still writes with its key of the old one. */
-static void no_fence_between_two_cluster_ids(void **state)
+static void fence_fails_during_cluster_id_change(void **state)
 {
 	struct rig *rig = *state;
 
@@ -261,20 +261,20 @@ static void no_fence_between_two_cluster_ids(void **state)
 }
 
 /* A key of another cluster must not be mistaken for a peer under another cluster ID. */
-static void a_fence_beside_another_cluster(void **state)
+static void fence_ignores_keys_of_other_cluster(void **state)
 {
 	struct rig *rig = *state;
 
 	join_both(rig, SIM_LIO);
-	sim_unit_change(&rig->unit, stranger(rig), SCSI_PR_REGISTER, 0, 0, 0x1122334455660009);
+	sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0, 0x1122334455660009);
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-	assert_int_equal(sim_unit_count(&rig->unit, 0x1122334455660009), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, 0x1122334455660009), 1);
 }
 
 /* Whichever node is first, exactly one wins, and both nodes report the correct state. */
-static void scenario_44_two_fence_each_other(void **state)
+static void scenario_44_mutual_fence_has_one_winner(void **state)
 {
-	const struct dsm_reservation_order orders[] = {
+	const struct dsm_reservation_request orders[] = {
 		{ DSM_RESERVATION_FENCE, KEY_B, 0, false, false },
 		{ DSM_RESERVATION_FENCE, KEY_A, 0, false, false },
 	};
@@ -284,9 +284,9 @@ static void scenario_44_two_fence_each_other(void **state)
 		size_t winner;
 
 		join_both(rig, targets[lead_ms % ARRAY_SIZE(targets)]);
-		rig_order(rig, lead_ms % 2, &orders[lead_ms % 2]);
+		rig_request(rig, lead_ms % 2, &orders[lead_ms % 2]);
 		pass(rig, lead_ms);
-		rig_order(rig, 1 - lead_ms % 2, &orders[1 - lead_ms % 2]);
+		rig_request(rig, 1 - lead_ms % 2, &orders[1 - lead_ms % 2]);
 		pass(rig, ORDER_MS);
 		assert_true(rig->nodes[A].done && rig->nodes[B].done);
 		winner = rig->nodes[A].result == 0 ? A : B;
@@ -298,7 +298,7 @@ static void scenario_44_two_fence_each_other(void **state)
 	}
 }
 
-static void scenario_45_the_fenced_do_not_fence(void **state)
+static void scenario_45_fenced_node_cannot_fence(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t changes;
@@ -308,11 +308,11 @@ static void scenario_45_the_fenced_do_not_fence(void **state)
 	changes = rig->nodes[A].changes;
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), -EKEYREVOKED);
 	assert_int_equal(rig->nodes[A].changes, changes);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_B), 2);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_B), 2);
 }
 
 /* Without a reservation, a node that has no key can still write. */
-static void scenario_46_no_fence_without_reservation(void **state)
+static void scenario_46_fence_fails_without_reservation(void **state)
 {
 	struct rig *rig = *state;
 
@@ -324,7 +324,7 @@ static void scenario_46_no_fence_without_reservation(void **state)
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), -EBADE);
 }
 
-static void scenario_47_fence_again(void **state)
+static void scenario_47_repeated_fence_succeeds(void **state)
 {
 	struct rig *rig = *state;
 
@@ -333,7 +333,7 @@ static void scenario_47_fence_again(void **state)
 	assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 }
 
-static void scenario_48_fenced_while_all_paths_were_down(void **state)
+static void scenario_48_fence_is_detected_after_all_paths_recover(void **state)
 {
 	struct rig *rig = *state;
 
@@ -346,12 +346,12 @@ static void scenario_48_fenced_while_all_paths_were_down(void **state)
 		assert_int_equal(write_blocks(rig, A, 50), 0);
 		pass(rig, SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 	}
 }
 
 /* A repeated PREEMPT returns RESERVATION CONFLICT. READ KEYS shows that the first was executed. */
-static void scenario_50_fence_without_answer(void **state)
+static void scenario_50_fence_survives_lost_preempt(void **state)
 {
 	static const enum rig_fate fates[] = { RIG_REPLY_LOST, RIG_LOST };
 	struct rig *rig = *state;
@@ -366,7 +366,7 @@ static void scenario_50_fence_without_answer(void **state)
 			      });
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 		assert_int_equal(rig->plans[0].times, 0);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
 	}
 }
@@ -374,7 +374,7 @@ static void scenario_50_fence_without_answer(void **state)
 /* ---- unlisted keys ---- */
 
 /* An unlisted key may still exist: the list may be truncated, or omit logged-out nodes. */
-static void a_key_that_is_not_listed_is_taken(void **state)
+static void unlisted_key_is_preempted(void **state)
 {
 	static const struct {
 		uint32_t quirks, crowd;
@@ -392,16 +392,16 @@ static void a_key_that_is_not_listed_is_taken(void **state)
 		rig_crash(rig, A, false);
 		rig->unit.crowd = rows[i].crowd;
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 		assert_int_equal(write_blocks(rig, B, 10), 10);
 	}
 }
 
 /* After a restart LIO hides an APTPL key until its node logs in, so it cannot be preempted. */
-static void a_key_that_comes_back_is_not_fenced(void **state)
+static void fence_of_hidden_aptpl_key_needs_force(void **state)
 {
-	const struct dsm_reservation_order force = { DSM_RESERVATION_FENCE, KEY_A, 0, true, false };
+	const struct dsm_reservation_request force = { DSM_RESERVATION_FENCE, KEY_A, 0, true, false };
 	struct rig *rig = *state;
 
 	rig_start(rig, SIM_LIO, 2, 2);
@@ -432,25 +432,25 @@ static uint32_t log_in(struct rig *rig, const char *initiator)
 {
 	const struct sim_port port = { initiator, 0x800000000002, 1 };
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
-	const uint32_t login = sim_unit_login(&rig->unit, &port);
+	const uint32_t login = sim_lun_login(&rig->unit, &port);
 
-	while (sim_unit_try(&rig->unit, login, &(struct sim_command){ .cdb = ready }) != SCSI_GOOD)
+	while (sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = ready }) != SCSI_GOOD)
 		;
 	return login;
 }
 
 /* Remove @key with PREEMPT, which does not abort the writes sent with it. */
-static void take_key(struct rig *rig, uint32_t login, uint64_t own, uint64_t key)
+static void preempt_key(struct rig *rig, uint32_t login, uint64_t own, uint64_t key)
 {
-	for (int i = 0; i < SIM_ATTENTIONS_MAX && sim_unit_count(&rig->unit, key) > 0; i++)
-		sim_unit_change(&rig->unit, login, SCSI_PR_PREEMPT, rig->unit.type, own, key);
-	assert_int_equal(sim_unit_count(&rig->unit, key), 0);
+	for (int i = 0; i < SIM_ATTENTIONS_MAX && sim_lun_count(&rig->unit, key) > 0; i++)
+		sim_lun_pr_out(&rig->unit, login, SCSI_PR_PREEMPT, rig->unit.type, own, key);
+	assert_int_equal(sim_lun_count(&rig->unit, key), 0);
 }
 
 /* The fenced node registers again and writes. A third node preempts that key without aborting. */
-static void a_fence_ends_what_a_new_key_wrote(void **state)
+static void fence_aborts_writes_of_reregistered_key(void **state)
 {
-	const struct dsm_reservation_order fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false, false };
+	const struct dsm_reservation_request fence = { DSM_RESERVATION_FENCE, KEY_B, 0, false, false };
 	const uint64_t key_c = rig_key(2, false);
 	struct rig *rig = *state;
 	uint8_t write[SCSI_CDB_SIZE];
@@ -460,28 +460,28 @@ static void a_fence_ends_what_a_new_key_wrote(void **state)
 	rig_start(rig, SIM_TGT, 1, 2);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
-	rig_order(rig, A, &fence);
+	rig_request(rig, A, &fence);
 	for (int i = 0; !rig->nodes[A].flight.command.reset && i < SETTLE_MS; i++)
 		pass(rig, 1);
 	pass(rig, 1);
-	assert_int_equal(rig->nodes[A].flight.phase, RIG_ANSWERING);
+	assert_int_equal(rig->nodes[A].flight.phase, RIG_RESPONDING);
 	victim = log_in(rig, "iqn.victim");
 	third = log_in(rig, "iqn.third");
-	assert_int_equal(sim_unit_change(&rig->unit, victim, SCSI_PR_REGISTER, 0, 0, KEY_B), 0);
-	assert_int_equal(sim_unit_change(&rig->unit, third, SCSI_PR_REGISTER, 0, 0, key_c), 0);
-	assert_int_equal(sim_unit_try(&rig->unit, victim, &(struct sim_command){ .cdb = write }), 0);
-	take_key(rig, third, key_c, KEY_B);
-	assert_true(sim_unit_is_writing(&rig->unit));
+	assert_int_equal(sim_lun_pr_out(&rig->unit, victim, SCSI_PR_REGISTER, 0, 0, KEY_B), 0);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, third, SCSI_PR_REGISTER, 0, 0, key_c), 0);
+	assert_int_equal(sim_lun_try(&rig->unit, victim, &(struct sim_command){ .cdb = write }), 0);
+	preempt_key(rig, third, key_c, KEY_B);
+	assert_true(sim_lun_is_writing(&rig->unit));
 	pass(rig, SETTLE_MS);
 	assert_true(rig->nodes[A].done);
 	assert_int_equal(rig->nodes[A].result, 0);
-	assert_false(sim_unit_is_writing(&rig->unit));
+	assert_false(sim_lun_is_writing(&rig->unit));
 }
 
 /*
  * Another program preempts A's keys without aborting its writes. Then a late REGISTER adds a key.
  */
-static void a_late_key_is_not_all_that_wrote(void **state)
+static void fence_aborts_writes_older_than_late_key(void **state)
 {
 	const uint64_t pauses_ms[] = { 0, 30000 }; /* the second pause includes periodic reads */
 	struct rig *rig = *state;
@@ -499,8 +499,8 @@ static void a_late_key_is_not_all_that_wrote(void **state)
 		late = rig->nodes[A].paths[write->path_id == 1].nexus;
 		rig_crash(rig, A, true);
 		rig_preempt(rig, B, A);
-		while (sim_unit_key(&rig->unit, late) == 0)
-			sim_unit_change(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
+		while (sim_lun_key(&rig->unit, late) == 0)
+			sim_lun_pr_out(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
 		pass(rig, pauses_ms[i]);
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 		pass(rig, 2 * SETTLE_MS);
@@ -510,7 +510,7 @@ static void a_late_key_is_not_all_that_wrote(void **state)
 }
 
 /* A previous daemon sent the REGISTER, and exited before the response. */
-static void a_key_of_a_former_daemon_lets_nobody_in(void **state)
+static void late_key_of_previous_daemon_does_not_unfence(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t late;
@@ -518,8 +518,8 @@ static void a_key_of_a_former_daemon_lets_nobody_in(void **state)
 	join_both(rig, 0);
 	late = rig->nodes[A].paths[1].nexus;
 	rig_preempt(rig, B, A);
-	while (sim_unit_key(&rig->unit, late) == 0) /* the first gets a unit attention */
-		sim_unit_change(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
+	while (sim_lun_key(&rig->unit, late) == 0) /* the first gets a unit attention */
+		sim_lun_pr_out(&rig->unit, late, SCSI_PR_REGISTER, 0, 0, KEY_A);
 	pass(rig, rig->nodes[A].config.check_interval_ms + SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
 }
@@ -539,17 +539,17 @@ static void wait_for_register(struct rig *rig, uint32_t path_id)
 }
 
 /* Wait until A has sent PERSISTENT RESERVE IN with this service action. */
-static void wait_for_question(struct rig *rig, enum scsi_pr_in question)
+static void wait_for_pr_in(struct rig *rig, enum scsi_pr_in service_action)
 {
 	const struct rig_flight *flight = &rig->nodes[A].flight;
 
 	for (int i = 0; i < SETTLE_MS; i++) {
 		if (flight->phase == RIG_SENT && flight->command.data_in_length > 0 &&
-		    (flight->command.cdb[1] & 0x1f) == question)
+		    (flight->command.cdb[1] & 0x1f) == service_action)
 			return;
 		pass(rig, 1);
 	}
-	fail_msg("question %d is not asked", question);
+	fail_msg("question %d is not asked", service_action);
 }
 
 static void wait_until(struct rig *rig, bool (*does)(const struct rig_node *node), const char *what)
@@ -563,18 +563,18 @@ static void wait_until(struct rig *rig, bool (*does)(const struct rig_node *node
 }
 
 /* Whether a read is in flight, which implies that the preceding change has completed. */
-static bool reads(const struct rig_node *node)
+static bool is_reading(const struct rig_node *node)
 {
 	return node->flight.phase == RIG_SENT && node->flight.command.data_out_length == 0;
 }
 
-static bool names_its_key(const struct rig_node *node)
+static bool sends_own_key(const struct rig_node *node)
 {
 	return node->flight.phase == RIG_SENT && node->flight.command.data_out_length > 0 &&
 	       get_be64(node->flight.command.data_out) == KEY_A;
 }
 
-static bool stores(const struct rig_node *node)
+static bool is_storing(const struct rig_node *node)
 {
 	return node->storing;
 }
@@ -587,18 +587,18 @@ static void begin_to_join(struct rig *rig)
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 0);
 	wait_for_register(rig, 1);
-	wait_until(rig, reads, "reads the unit again");
+	wait_until(rig, is_reading, "reads the unit again");
 }
 
 /* Preempt A's keys through B, and discard the unit attentions so that A is not notified. */
-static void fence_quietly(struct rig *rig)
+static void fence_without_notice(struct rig *rig)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
 
-	take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+	preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
 	for (size_t i = 0; i < rig->nodes[A].path_count; i++)
 		for (int k = 0; k < SIM_ATTENTIONS_MAX; k++)
-			sim_unit_try(&rig->unit, rig->nodes[A].paths[i].nexus,
+			sim_lun_try(&rig->unit, rig->nodes[A].paths[i].nexus,
 				     &(struct sim_command){ .cdb = ready });
 	rig->nodes[A].robbed = true;
 }
@@ -611,7 +611,7 @@ static void check_fenced(struct rig *rig)
 }
 
 /* The LUN has so many keys that A's do not fit into the list. */
-static void who_does_not_see_its_key_is_fenced_nevertheless(void **state)
+static void fence_is_detected_with_truncated_key_list(void **state)
 {
 	const uint64_t key_c = rig_key(2, false);
 	struct rig *rig = *state;
@@ -621,15 +621,15 @@ static void who_does_not_see_its_key_is_fenced_nevertheless(void **state)
 		rig->unit.crowd = 2000;
 		pass(rig, 20000);
 		/* Preempting a third node's key must not affect A. */
-		assert_int_equal(sim_unit_change(&rig->unit, log_in(rig, "iqn.third"),
+		assert_int_equal(sim_lun_pr_out(&rig->unit, log_in(rig, "iqn.third"),
 						 SCSI_PR_REGISTER, 0, 0, key_c), 0);
-		take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
+		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
 		pass(rig, 20000);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 		assert_int_equal(write_blocks(rig, A, 10), 10);
-		fence_quietly(rig);
+		fence_without_notice(rig);
 		check_fenced(rig);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 	}
 }
 
@@ -637,7 +637,7 @@ static void who_does_not_see_its_key_is_fenced_nevertheless(void **state)
  * The LUN reports one port for the whole initiator. That port is down, but its key is the older
  * one.
  */
-static void a_lost_register_beside_an_older_key_is_no_fence(void **state)
+static void lost_register_with_older_key_is_not_a_fence(void **state)
 {
 	struct rig *rig = *state;
 
@@ -656,7 +656,7 @@ static void a_lost_register_beside_an_older_key_is_no_fence(void **state)
 }
 
 /* The response to A's only REGISTER is lost, but A later finds the key. */
-static void a_first_key_that_was_found_counts(void **state)
+static void preempt_of_first_key_found_later_is_a_fence(void **state)
 {
 	const struct rig_plan lost = {
 		.times = 1,
@@ -675,16 +675,16 @@ static void a_first_key_that_was_found_counts(void **state)
 	pass(rig, 5);
 	rig_down(rig, A, 0);
 	rig_up(rig, A, 1);
-	wait_until(rig, names_its_key, "names its key");
-	wait_until(rig, reads, "reads the unit again");
+	wait_until(rig, sends_own_key, "names its key");
+	wait_until(rig, is_reading, "reads the unit again");
 	rig_down(rig, A, 1);
-	fence_quietly(rig);
+	fence_without_notice(rig);
 	rig_up(rig, A, 0);
 	check_fenced(rig);
 }
 
 /* The daemon crashes during its first join. The next one sees the key, and then that path fails. */
-static void a_key_that_was_seen_in_a_join_is_missed(void **state)
+static void preempt_of_key_seen_during_join_is_a_fence(void **state)
 {
 	struct rig *rig = *state;
 
@@ -692,11 +692,11 @@ static void a_key_that_was_seen_in_a_join_is_missed(void **state)
 	rig_crash(rig, A, false);
 	rig_restart(rig, A, "");
 	rig_up(rig, A, 0);
-	wait_for_question(rig, SCSI_PR_READ_FULL_STATUS);
+	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
 	rig_up(rig, A, 1);
-	wait_for_question(rig, SCSI_PR_READ_KEYS);
+	wait_for_pr_in(rig, SCSI_PR_READ_KEYS);
 	rig_down(rig, A, 0);
-	fence_quietly(rig);
+	fence_without_notice(rig);
 	check_fenced(rig);
 }
 
@@ -704,11 +704,11 @@ static void a_key_that_was_seen_in_a_join_is_missed(void **state)
  * The restarted daemon sees its key through the second path, because the first returns BUSY. It
  * registers the second path just as the first key is preempted.
  */
-static void a_new_key_does_not_stand_for_one_that_was_seen(void **state)
+static void new_key_does_not_mask_preempt_of_seen_key(void **state)
 {
 	const struct rig_plan busy = {
 		.times = 1000,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 1,
@@ -717,18 +717,18 @@ static void a_new_key_does_not_stand_for_one_that_was_seen(void **state)
 	struct rig *rig = *state;
 
 	rig_start(rig, 0, 2, 2);
-	rig->heads = true;
+	rig->group_per_port = true;
 	bring_up(rig, B);
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 0);
 	wait_for_register(rig, 1);
-	wait_until(rig, reads, "reads the unit again");
+	wait_until(rig, is_reading, "reads the unit again");
 	rig_crash(rig, A, true);
 	rig_plan(rig, &busy);
 	rig_restart(rig, A, "");
 	rig_up(rig, A, 1);
 	wait_for_register(rig, 2);
-	fence_quietly(rig);
+	fence_without_notice(rig);
 	check_fenced(rig);
 }
 
@@ -736,7 +736,7 @@ static void a_new_key_does_not_stand_for_one_that_was_seen(void **state)
  * READ KEYS lists the key, but it is gone by READ FULL STATUS. A second key, whose REGISTER
  * response is lost, could be mistaken for it.
  */
-static void a_key_that_goes_while_it_is_looked_for_is_missed(void **state)
+static void preempt_before_read_full_status_is_a_fence(void **state)
 {
 	const struct rig_plan lost = {
 		.times = 1,
@@ -750,22 +750,22 @@ static void a_key_that_goes_while_it_is_looked_for_is_missed(void **state)
 	begin_to_join(rig);
 	rig_down(rig, A, 0);
 	rig_up(rig, A, 1);
-	wait_for_question(rig, SCSI_PR_READ_FULL_STATUS);
-	fence_quietly(rig);
+	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
+	fence_without_notice(rig);
 	rig_plan(rig, &lost);
 	check_fenced(rig);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
 /*
  * The first key is preempted while the second REGISTER is in flight. The first path recovers during
  * the READ FULL STATUS that shows the second key.
  */
-static void a_key_that_lands_after_a_fence_is_not_the_first(void **state)
+static void key_registered_after_fence_does_not_mask_it(void **state)
 {
 	const struct rig_plan busy = {
 		.times = 1,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.path_id = 1,
 		.answer = { .status = SCSI_BUSY },
@@ -773,102 +773,102 @@ static void a_key_that_lands_after_a_fence_is_not_the_first(void **state)
 	struct rig *rig = *state;
 
 	rig_start(rig, 0, 2, 2);
-	rig->heads = true;
+	rig->group_per_port = true;
 	bring_up(rig, B);
 	pass(rig, SETTLE_MS);
 	bring_up(rig, A);
 	wait_for_register(rig, 1);
 	rig_plan(rig, &busy);
-	wait_until(rig, reads, "reads the unit again");
+	wait_until(rig, is_reading, "reads the unit again");
 	wait_for_register(rig, 2);
-	fence_quietly(rig);
-	for (int i = 0; i < SETTLE_MS && sim_unit_count(&rig->unit, KEY_A) == 0; i++)
+	fence_without_notice(rig);
+	for (int i = 0; i < SETTLE_MS && sim_lun_count(&rig->unit, KEY_A) == 0; i++)
 		pass(rig, 1);
 	rig_down(rig, A, 0);
 	rig_down(rig, A, 1);
 	rig_up(rig, A, 1);
-	wait_for_question(rig, SCSI_PR_READ_FULL_STATUS);
+	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
 	rig_up(rig, A, 0);
 	check_fenced(rig);
 }
 
 /* A starts to join and finds a key of another cluster. Returns that initiator's login. */
-static uint32_t meet_another_cluster(struct rig *rig)
+static uint32_t join_with_foreign_key(struct rig *rig)
 {
 	uint32_t other;
 
 	rig_start(rig, 0, 2, 2);
 	bring_up(rig, B);
 	pass(rig, SETTLE_MS);
-	other = stranger(rig);
+	other = login_other_initiator(rig);
 	rig_up(rig, A, 0);
 	wait_for_register(rig, 1);
-	assert_int_equal(sim_unit_change(&rig->unit, other, SCSI_PR_REGISTER, 0, 0, FOREIGN_KEY), 0);
-	wait_until(rig, reads, "reads the unit again");
-	wait_until(rig, stores, "stores what it sees");
+	assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, 0, FOREIGN_KEY), 0);
+	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, is_storing, "stores what it sees");
 	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_FOREIGN);
 	return other;
 }
 
-static void give_another_id(struct rig *rig)
+static void change_node_id(struct rig *rig)
 {
 	rig->nodes[A].config.key = KEY_A2;
 	rig_configure(rig, A);
 }
 
 /* A's key is preempted before A unregisters it. A receives the unit attention then, or never. */
-static void another_id_does_not_undo_a_fence(void **state)
+static void node_id_change_does_not_undo_fence(void **state)
 {
 	struct rig *rig = *state;
 
-	for (int heard = 0; heard < 2; heard++) {
-		const uint32_t other = meet_another_cluster(rig);
+	for (int notified = 0; notified < 2; notified++) {
+		const uint32_t other = join_with_foreign_key(rig);
 
-		if (heard) {
+		if (notified) {
 			wait_for_register(rig, 1); /* to unregister */
-			take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+			preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
 			pass(rig, 2);
 		} else {
-			fence_quietly(rig);
+			fence_without_notice(rig);
 		}
 		rig->nodes[A].robbed = true;
-		assert_int_equal(sim_unit_change(&rig->unit, other, SCSI_PR_REGISTER, 0, FOREIGN_KEY, 0), 0);
-		give_another_id(rig);
+		assert_int_equal(sim_lun_pr_out(&rig->unit, other, SCSI_PR_REGISTER, 0, FOREIGN_KEY, 0), 0);
+		change_node_id(rig);
 		check_fenced(rig);
 	}
 }
 
 /* The path with the old key is down, and the key does not fit into the list. */
-static void another_id_forgets_no_key(void **state)
+static void old_key_is_removed_after_node_id_change(void **state)
 {
 	struct rig *rig = *state;
 
-	meet_another_cluster(rig);
+	join_with_foreign_key(rig);
 	rig_down(rig, A, 0);
 	rig->unit.crowd = 2000;
 	rig_up(rig, A, 1);
 	pass(rig, SETTLE_MS);
-	give_another_id(rig);
+	change_node_id(rig);
 	pass(rig, SETTLE_MS);
 	rig->unit.crowd = 0;
 	rig_up(rig, A, 0);
 	pass(rig, 2 * SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FOREIGN);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
 static bool has_preempted(const struct rig_node *node)
 {
-	return node->flight.phase == RIG_ANSWERING && node->flight.command.cdb[1] == SCSI_PR_PREEMPT;
+	return node->flight.phase == RIG_RESPONDING && node->flight.command.cdb[1] == SCSI_PR_PREEMPT;
 }
 
 /*
  * While leaving, A preempts its own key, which removes all its registrations, and is then asked to
  * join. Its last REGISTER was just sent, and has completed if @answered.
  */
-static void come_back_while_leaving(struct rig *rig, uint32_t quirks, bool answered)
+static void rejoin_while_leaving(struct rig *rig, uint32_t quirks, bool answered)
 {
-	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
 
 	rig_start(rig, quirks, 2, 3);
 	for (int node = B; node >= A; node--) {
@@ -882,10 +882,10 @@ static void come_back_while_leaving(struct rig *rig, uint32_t quirks, bool answe
 	rig_up(rig, A, 2);
 	wait_for_register(rig, 3);
 	if (answered)
-		wait_until(rig, reads, "reads the unit again");
+		wait_until(rig, is_reading, "reads the unit again");
 	/* This fails the request. A continues to leave once its disk works again. */
 	rig->nodes[A].disk_error = -EIO;
-	assert_true(rig_order(rig, A, &leave));
+	assert_true(rig_request(rig, A, &leave));
 	pass(rig, 10);
 	assert_true(rig->nodes[A].done);
 	rig->nodes[A].disk_error = 0;
@@ -894,47 +894,47 @@ static void come_back_while_leaving(struct rig *rig, uint32_t quirks, bool answe
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-static void who_comes_back_while_it_leaves_was_not_fenced(void **state)
+static void rejoin_while_leaving_is_not_a_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		come_back_while_leaving(*state, quirks[i], false);
-		come_back_while_leaving(*state, quirks[i], true);
+		rejoin_while_leaving(*state, quirks[i], false);
+		rejoin_while_leaving(*state, quirks[i], true);
 	}
 }
 
 /* Another node with the same ID registers, unregisters and registers again. Both then back off. */
-static void who_steps_back_misses_no_twins_key(void **state)
+static void duplicate_node_unregistering_is_not_a_fence(void **state)
 {
 	struct rig *rig = *state;
-	uint32_t twin;
+	uint32_t duplicate;
 
 	rig_start(rig, 0, 2, 2);
-	twin = stranger(rig);
-	assert_int_equal(sim_unit_change(&rig->unit, twin, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
+	duplicate = login_other_initiator(rig);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
 	rig_up(rig, A, 0);
-	wait_for_question(rig, SCSI_PR_READ_FULL_STATUS);
-	assert_int_equal(sim_unit_change(&rig->unit, twin, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
+	wait_for_pr_in(rig, SCSI_PR_READ_FULL_STATUS);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
 	wait_for_register(rig, 1);
-	assert_int_equal(sim_unit_change(&rig->unit, twin, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
-	wait_until(rig, reads, "reads the unit again");
-	wait_until(rig, stores, "stores what it sees");
-	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_TWIN);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
+	wait_until(rig, is_reading, "reads the unit again");
+	wait_until(rig, is_storing, "stores what it sees");
+	assert_int_equal(rig->nodes[A].store.intent, DSM_RESERVATION_DUPLICATE_ID);
 	wait_for_register(rig, 1); /* to unregister */
-	wait_until(rig, reads, "reads the unit again");
-	assert_int_equal(sim_unit_change(&rig->unit, twin, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
+	wait_until(rig, is_reading, "reads the unit again");
+	assert_int_equal(sim_lun_pr_out(&rig->unit, duplicate, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
 	pass(rig, 2 * SETTLE_MS);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_TWIN);
+	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
 }
 
 /* A is fenced while joining and not notified. Its leave request then fails to store the record. */
-static void who_is_fenced_joining_does_not_come_back_by_a_join(void **state)
+static void join_request_does_not_undo_fence_during_join(void **state)
 {
 	struct rig *rig = *state;
 
 	begin_to_join(rig);
-	fence_quietly(rig);
+	fence_without_notice(rig);
 	rig->nodes[A].disk_error = -EIO;
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), -EIO);
 	rig->nodes[A].disk_error = 0;
@@ -942,29 +942,29 @@ static void who_is_fenced_joining_does_not_come_back_by_a_join(void **state)
 	check_fenced(rig);
 }
 
-static void an_unfence_does_not_undo_a_later_fence(void **state)
+static void fence_during_unfence_takes_effect(void **state)
 {
-	const struct dsm_reservation_order unfence = { .verb = DSM_RESERVATION_UNFENCE };
+	const struct dsm_reservation_request unfence = { .verb = DSM_RESERVATION_UNFENCE };
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
 		join_both(rig, targets[i]);
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
 		pass(rig, 2 * SETTLE_MS);
-		rig_order(rig, A, &unfence);
+		rig_request(rig, A, &unfence);
 		wait_for_register(rig, 1);
 		pass(rig, 2);
 		rig_down(rig, A, 0);
-		fence_quietly(rig);
+		fence_without_notice(rig);
 		check_fenced(rig);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 		assert_int_equal(rig->nodes[A].result, -EKEYREVOKED);
 		assert_int_equal(tell(rig, A, DSM_RESERVATION_UNFENCE, 0), 0);
 	}
 }
 
 /* If one registration covers all ports, the new key makes the older path look registered too. */
-static void a_new_key_is_no_witness_for_itself(void **state)
+static void initiator_wide_new_key_does_not_mask_fence(void **state)
 {
 	struct rig *rig = *state;
 
@@ -974,13 +974,13 @@ static void a_new_key_is_no_witness_for_itself(void **state)
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 1);
 	wait_for_register(rig, 2);
-	fence_quietly(rig);
+	fence_without_notice(rig);
 	check_fenced(rig);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
 /* The daemon crashes after a REGISTER, before it has checked that the older key still exists. */
-static void a_doubt_outlives_the_daemon(void **state)
+static void unconfirmed_registration_survives_daemon_crash(void **state)
 {
 	struct rig *rig = *state;
 
@@ -996,9 +996,9 @@ static void a_doubt_outlives_the_daemon(void **state)
 		wait_for_register(rig, 2);
 		assert_int_equal(rig->nodes[A].disk.doubts, 1);
 		if (fenced)
-			fence_quietly(rig);
+			fence_without_notice(rig);
 		pass(rig, 1);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), fenced ? 1 : 2);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), fenced ? 1 : 2);
 		rig_crash(rig, A, false);
 		rig_restart(rig, A, "");
 		bring_up(rig, A);
@@ -1012,24 +1012,24 @@ static void a_doubt_outlives_the_daemon(void **state)
 	}
 }
 
-static bool notes_a_doubt(const struct rig_node *node)
+static bool has_unconfirmed_record(const struct rig_node *node)
 {
 	return node->disk.doubts > 0;
 }
 
-static bool takes_its_key_back(const struct rig_node *node)
+static bool is_unregistering(const struct rig_node *node)
 {
-	return names_its_key(node) && node->disk.intent == DSM_RESERVATION_OUT;
+	return sends_own_key(node) && node->disk.intent == DSM_RESERVATION_OUT;
 }
 
 /* A leaves just before a REGISTER, and is asked to join again before its older key is removed. */
-static void no_doubt_is_left_of_a_time_before_it_left(void **state)
+static void leave_clears_unconfirmed_registration(void **state)
 {
-	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
-	const struct dsm_reservation_order join = { .verb = DSM_RESERVATION_JOIN };
+	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
 	const struct rig_plan busy = {
 		.times = 1,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 		.path_id = 2,
@@ -1042,12 +1042,12 @@ static void no_doubt_is_left_of_a_time_before_it_left(void **state)
 	pass(rig, SETTLE_MS);
 	rig_plan(rig, &busy);
 	rig_up(rig, A, 1);
-	wait_until(rig, notes_a_doubt, "notes a doubt");
-	assert_true(rig_order(rig, A, &leave));
-	wait_until(rig, takes_its_key_back, "takes its key back");
+	wait_until(rig, has_unconfirmed_record, "notes a doubt");
+	assert_true(rig_request(rig, A, &leave));
+	wait_until(rig, is_unregistering, "takes its key back");
 	rig_crash(rig, A, true);
 	rig_restart(rig, A, "");
-	assert_true(rig_order(rig, A, &join));
+	assert_true(rig_request(rig, A, &join));
 	wait_for_register(rig, 2);
 	rig_crash(rig, A, false);
 	rig_restart(rig, A, "");
@@ -1060,7 +1060,7 @@ static void no_doubt_is_left_of_a_time_before_it_left(void **state)
  * With a truncated key list, A would resolve a stale unconfirmed registration in its record by
  * unregistering. That would release the reservation if A is the holder.
  */
-static void no_doubt_is_left_of_a_path_that_went_down(void **state)
+static void failed_path_leaves_no_unconfirmed_registration(void **state)
 {
 	struct rig *rig = *state;
 
@@ -1071,7 +1071,7 @@ static void no_doubt_is_left_of_a_path_that_went_down(void **state)
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 1);
 	wait_for_register(rig, 2);
-	wait_for_question(rig, SCSI_PR_READ_KEYS);
+	wait_for_pr_in(rig, SCSI_PR_READ_KEYS);
 	rig_down(rig, A, 1);
 	pass(rig, SETTLE_MS);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), 0);
@@ -1087,16 +1087,16 @@ static void no_doubt_is_left_of_a_path_that_went_down(void **state)
 }
 
 /* Choose that the target misses the disconnect, so that it executes the lost session's command. */
-static uint32_t choose_unheard(void *owner, uint32_t count)
+static uint32_t choose_missed_disconnect(void *owner, uint32_t count)
 {
 	bool *sent = owner;
-	const bool unheard = *sent && count == 2;
+	const bool missed = *sent && count == 2;
 
-	*sent = count > 1000 || (*sent && !unheard); /* count > 1000: the delay of a late command */
-	return unheard;
+	*sent = count > 1000 || (*sent && !missed); /* count > 1000: the delay of a late command */
+	return missed;
 }
 
-static void a_late_register_lets_nobody_in(void **state)
+static void late_register_does_not_undo_fence(void **state)
 {
 	struct rig *rig = *state;
 	bool sent = false;
@@ -1104,30 +1104,30 @@ static void a_late_register_lets_nobody_in(void **state)
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(targets); i++) {
 		rig_start(rig, targets[i / 2], 2, 2);
 		rig->late = true;
-		rig->choose = choose_unheard;
+		rig->choose = choose_missed_disconnect;
 		rig->owner = &sent;
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
 		rig_up(rig, A, 0);
 		wait_for_register(rig, 1);
 		rig_down(rig, A, 0);
-		rig->stragglers[0].at_ms = UINT64_MAX;
+		rig->late_commands[0].at_ms = UINT64_MAX;
 		rig_up(rig, A, 1);
 		pass(rig, SETTLE_MS);
 		assert_int_equal(write_blocks(rig, A, 10), 10);
-		fence_quietly(rig);
+		fence_without_notice(rig);
 		if (i % 2)
 			rig_down(rig, A, 1);
-		rig->stragglers[0].at_ms = rig->now_ms;
+		rig->late_commands[0].at_ms = rig->now_ms;
 		pass(rig, 1);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 1);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
 		bring_up(rig, A);
 		check_fenced(rig);
 	}
 }
 
 /* A's first key is preempted before its second REGISTER is executed, whose response is lost. */
-static void a_register_without_answer_is_no_older_key(void **state)
+static void register_with_lost_response_does_not_mask_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
 	const struct rig_plan unanswered = {
@@ -1139,7 +1139,7 @@ static void a_register_without_answer_is_no_older_key(void **state)
 	};
 	const struct rig_plan busy = {
 		.times = 1,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 1,
@@ -1149,7 +1149,7 @@ static void a_register_without_answer_is_no_older_key(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
 		rig_start(rig, quirks[i], 2, 2);
-		rig->heads = true;
+		rig->group_per_port = true;
 		rig->nodes[A].config.command_timeout_ms = 1000;
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
@@ -1158,20 +1158,20 @@ static void a_register_without_answer_is_no_older_key(void **state)
 		wait_for_register(rig, 1);
 		rig_plan(rig, &busy);
 		wait_for_register(rig, 2);
-		take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
 		rig->nodes[A].robbed = true;
 		pass(rig, 1);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 1);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
 		check_fenced(rig);
 	}
 }
 
 /* Preempt A's first key, execute its second REGISTER without a response, and fail both paths. */
-static void take_the_first_of_two_keys(struct rig *rig, uint32_t quirks)
+static void preempt_first_of_two_keys(struct rig *rig, uint32_t quirks)
 {
 	const struct rig_plan busy = {
 		.times = 1,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 1,
@@ -1179,7 +1179,7 @@ static void take_the_first_of_two_keys(struct rig *rig, uint32_t quirks)
 	};
 
 	rig_start(rig, quirks, 2, 3);
-	rig->heads = true;
+	rig->group_per_port = true;
 	bring_up(rig, B);
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 0);
@@ -1187,32 +1187,32 @@ static void take_the_first_of_two_keys(struct rig *rig, uint32_t quirks)
 	wait_for_register(rig, 1);
 	rig_plan(rig, &busy);
 	wait_for_register(rig, 2);
-	fence_quietly(rig);
+	fence_without_notice(rig);
 	pass(rig, 1);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
 	rig_down(rig, A, 1);
 	rig_down(rig, A, 0);
 }
 
 /* The second key is not mistaken for the first, because the first path accepts a new REGISTER. */
-static void a_path_that_can_be_registered_twice_was_robbed(void **state)
+static void path_accepting_second_register_reveals_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		take_the_first_of_two_keys(*state, quirks[i]);
+		preempt_first_of_two_keys(*state, quirks[i]);
 		rig_up(*state, A, 0);
 		check_fenced(*state);
 	}
 }
 
 /* The remaining path had no key, and cannot determine which of the two keys still exists. */
-static void who_cannot_tell_its_keys_apart_stays_out(void **state)
+static void ambiguous_remaining_key_is_treated_as_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_NO_FULL_STATUS };
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		take_the_first_of_two_keys(*state, quirks[i]);
+		preempt_first_of_two_keys(*state, quirks[i]);
 		rig_up(*state, A, 2);
 		check_fenced(*state);
 	}
@@ -1238,18 +1238,18 @@ static void move_reservation_to_new_key(struct rig *rig, bool gone)
 	pass(rig, 2 * SETTLE_MS);
 	rig_up(rig, A, 1);
 	wait_for_register(rig, 2);
-	take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
+	preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A);
 	pass(rig, 1);
-	take_key(rig, rig->nodes[A].paths[1].nexus, KEY_A, key_c);
+	preempt_key(rig, rig->nodes[A].paths[1].nexus, KEY_A, key_c);
 	rig->nodes[A].robbed = rig->nodes[2].robbed = true;
 	if (gone) {
-		wait_for_question(rig, SCSI_PR_READ_RESERVATION);
+		wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
 		rig_down(rig, A, 0);
 	}
 	check_fenced(rig);
 }
 
-static void a_reservation_that_others_moved_proves_no_key(void **state)
+static void moved_reservation_does_not_mask_fence(void **state)
 {
 	move_reservation_to_new_key(*state, false);
 	move_reservation_to_new_key(*state, true);
@@ -1258,23 +1258,23 @@ static void a_reservation_that_others_moved_proves_no_key(void **state)
 /*
  * After a restart the LUN immediately has so many keys that the list cannot show which are missing.
  */
-static void a_restart_behind_a_crowd_lets_nobody_in(void **state)
+static void lun_restart_with_truncated_list_does_not_unfence(void **state)
 {
 	struct rig *rig = *state;
-	uint32_t calm;
+	uint32_t generation_offset;
 
 	join_both(rig, SIM_NO_FULL_STATUS);
-	calm = rig->unit.generation - (uint32_t)rig->unit.registration_count;
-	fence_quietly(rig);
+	generation_offset = rig->unit.generation - (uint32_t)rig->unit.registration_count;
+	fence_without_notice(rig);
 	rig_power_cycle(rig);
 	rig->unit.crowd = 2000;
-	rig->unit.generation = 2000 + calm;
+	rig->unit.generation = 2000 + generation_offset;
 	rig_up(rig, A, 1);
 	check_fenced(rig);
 }
 
 /* Fence at every moment of the join. An old session has left a key of A's previous node ID. */
-static void who_is_fenced_as_it_joins_gives_up(void **state)
+static void fence_during_join_with_stale_key_is_detected(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t login;
@@ -1284,13 +1284,13 @@ static void who_is_fenced_as_it_joins_gives_up(void **state)
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
 		login = log_in(rig, rig->nodes[A].paths[0].port.initiator);
-		assert_int_equal(sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
+		assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A), 0);
 		rig->nodes[A].config.key = KEY_A2;
 		bring_up(rig, A);
 		pass(rig, ms);
-		if (sim_unit_count(&rig->unit, KEY_A2) == 0)
+		if (sim_lun_count(&rig->unit, KEY_A2) == 0)
 			continue;
-		take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A2);
+		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, KEY_A2);
 		rig->nodes[A].robbed = true;
 		check_fenced(rig);
 	}
@@ -1300,7 +1300,7 @@ static void who_is_fenced_as_it_joins_gives_up(void **state)
  * The REGISTER was not executed, and a third node's key was preempted, so A's old key still exists.
  * tgt is excluded because it does not report the owners of keys.
  */
-static void a_doubt_is_no_fence(void **state)
+static void unconfirmed_register_with_old_key_is_not_a_fence(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
 	const uint64_t key_c = rig_key(2, false);
@@ -1320,11 +1320,11 @@ static void a_doubt_is_no_fence(void **state)
 			      });
 		rig_up(rig, A, 1);
 		wait_for_register(rig, 2);
-		assert_int_equal(sim_unit_change(&rig->unit, log_in(rig, "iqn.third"),
+		assert_int_equal(sim_lun_pr_out(&rig->unit, log_in(rig, "iqn.third"),
 						 SCSI_PR_REGISTER, 0, 0, key_c), 0);
-		take_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
+		preempt_key(rig, rig->nodes[B].paths[0].nexus, KEY_B, key_c);
 		rig_crash(rig, A, false);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 1);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
 		rig_restart(rig, A, "");
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);
@@ -1336,55 +1336,55 @@ static void a_doubt_is_no_fence(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		scenario(scenario_33_fenced_while_the_daemon_was_away),
-		scenario(scenario_36_41_fenced_at_once),
-		scenario(scenario_38_unit_without_abort),
-		scenario(scenario_39_accepted_writes_end),
-		scenario(scenario_40_idle_node_finds_out),
-		scenario(scenario_42_43_fenced_stays_fenced),
-		scenario(a_unit_away_on_one_path_opens_nothing),
-		scenario(a_reset_takes_another_path),
-		scenario(no_reset_without_need),
-		scenario(no_order_waits_for_a_dead_unit),
-		scenario(hiccups_do_not_add_up),
-		scenario(no_fence_between_two_cluster_ids),
-		scenario(a_fence_beside_another_cluster),
-		scenario(scenario_44_two_fence_each_other),
-		scenario(scenario_45_the_fenced_do_not_fence),
-		scenario(scenario_46_no_fence_without_reservation),
-		scenario(scenario_47_fence_again),
-		scenario(scenario_48_fenced_while_all_paths_were_down),
-		scenario(scenario_50_fence_without_answer),
-		scenario(a_key_that_is_not_listed_is_taken),
-		scenario(a_key_that_comes_back_is_not_fenced),
-		scenario(a_fence_ends_what_a_new_key_wrote),
-		scenario(a_late_key_is_not_all_that_wrote),
-		scenario(a_key_of_a_former_daemon_lets_nobody_in),
-		scenario(who_does_not_see_its_key_is_fenced_nevertheless),
-		scenario(a_lost_register_beside_an_older_key_is_no_fence),
-		scenario(a_first_key_that_was_found_counts),
-		scenario(a_key_that_was_seen_in_a_join_is_missed),
-		scenario(a_new_key_does_not_stand_for_one_that_was_seen),
-		scenario(a_key_that_goes_while_it_is_looked_for_is_missed),
-		scenario(a_key_that_lands_after_a_fence_is_not_the_first),
-		scenario(another_id_does_not_undo_a_fence),
-		scenario(another_id_forgets_no_key),
-		scenario(who_comes_back_while_it_leaves_was_not_fenced),
-		scenario(who_steps_back_misses_no_twins_key),
-		scenario(who_is_fenced_joining_does_not_come_back_by_a_join),
-		scenario(an_unfence_does_not_undo_a_later_fence),
-		scenario(a_new_key_is_no_witness_for_itself),
-		scenario(a_doubt_outlives_the_daemon),
-		scenario(no_doubt_is_left_of_a_path_that_went_down),
-		scenario(no_doubt_is_left_of_a_time_before_it_left),
-		scenario(a_late_register_lets_nobody_in),
-		scenario(a_register_without_answer_is_no_older_key),
-		scenario(a_path_that_can_be_registered_twice_was_robbed),
-		scenario(who_cannot_tell_its_keys_apart_stays_out),
-		scenario(a_reservation_that_others_moved_proves_no_key),
-		scenario(a_restart_behind_a_crowd_lets_nobody_in),
-		scenario(who_is_fenced_as_it_joins_gives_up),
-		scenario(a_doubt_is_no_fence),
+		scenario(scenario_33_restarted_daemon_detects_fence),
+		scenario(scenario_36_41_fence_blocks_writes_immediately),
+		scenario(scenario_38_no_preempt_and_abort_follows_abort_option),
+		scenario(scenario_39_accepted_write_never_commits_after_fence),
+		scenario(scenario_40_idle_node_detects_fence),
+		scenario(scenario_42_43_fence_persists_until_unfence),
+		scenario(lun_missing_on_one_path_keeps_io_blocked),
+		scenario(lost_reset_or_flush_is_retried),
+		scenario(no_reset_if_preempt_and_abort_is_supported),
+		scenario(request_times_out_on_unresponsive_lun),
+		scenario(transient_errors_do_not_accumulate),
+		scenario(fence_fails_during_cluster_id_change),
+		scenario(fence_ignores_keys_of_other_cluster),
+		scenario(scenario_44_mutual_fence_has_one_winner),
+		scenario(scenario_45_fenced_node_cannot_fence),
+		scenario(scenario_46_fence_fails_without_reservation),
+		scenario(scenario_47_repeated_fence_succeeds),
+		scenario(scenario_48_fence_is_detected_after_all_paths_recover),
+		scenario(scenario_50_fence_survives_lost_preempt),
+		scenario(unlisted_key_is_preempted),
+		scenario(fence_of_hidden_aptpl_key_needs_force),
+		scenario(fence_aborts_writes_of_reregistered_key),
+		scenario(fence_aborts_writes_older_than_late_key),
+		scenario(late_key_of_previous_daemon_does_not_unfence),
+		scenario(fence_is_detected_with_truncated_key_list),
+		scenario(lost_register_with_older_key_is_not_a_fence),
+		scenario(preempt_of_first_key_found_later_is_a_fence),
+		scenario(preempt_of_key_seen_during_join_is_a_fence),
+		scenario(new_key_does_not_mask_preempt_of_seen_key),
+		scenario(preempt_before_read_full_status_is_a_fence),
+		scenario(key_registered_after_fence_does_not_mask_it),
+		scenario(node_id_change_does_not_undo_fence),
+		scenario(old_key_is_removed_after_node_id_change),
+		scenario(rejoin_while_leaving_is_not_a_fence),
+		scenario(duplicate_node_unregistering_is_not_a_fence),
+		scenario(join_request_does_not_undo_fence_during_join),
+		scenario(fence_during_unfence_takes_effect),
+		scenario(initiator_wide_new_key_does_not_mask_fence),
+		scenario(unconfirmed_registration_survives_daemon_crash),
+		scenario(failed_path_leaves_no_unconfirmed_registration),
+		scenario(leave_clears_unconfirmed_registration),
+		scenario(late_register_does_not_undo_fence),
+		scenario(register_with_lost_response_does_not_mask_fence),
+		scenario(path_accepting_second_register_reveals_fence),
+		scenario(ambiguous_remaining_key_is_treated_as_fence),
+		scenario(moved_reservation_does_not_mask_fence),
+		scenario(lun_restart_with_truncated_list_does_not_unfence),
+		scenario(fence_during_join_with_stale_key_is_detected),
+		scenario(unconfirmed_register_with_old_key_is_not_a_fence),
 	};
 
 	return cmocka_run_group_tests_name("reservation fences", tests, NULL, NULL);

@@ -18,7 +18,7 @@
 #define OWN 0xaabbccccbbaa0001
 
 /* Other software already writes keys with this layout, so the byte order must not change. */
-static void check_layout(void **state)
+static void key_is_cluster_id_then_node_id_big_endian(void **state)
 {
 	static const uint8_t golden[8] = { 0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, 0x01 };
 	uint64_t cluster_id = 0;
@@ -33,7 +33,7 @@ static void check_layout(void **state)
 	assert_int_equal(reservation_key_node(OWN), 1);
 }
 
-static void check_owners(void **state)
+static void key_owner_is_classified_and_described(void **state)
 {
 	static const struct {
 		uint64_t key;
@@ -74,7 +74,7 @@ static void check_owners(void **state)
 }
 
 /* Scripts compare keys as text, so leading zeros must be printed. */
-static void scenario_55_leading_zeros_count(void **state)
+static void scenario_55_key_text_keeps_leading_zeros(void **state)
 {
 	char text[RESERVATION_KEY_TEXT_SIZE];
 
@@ -163,7 +163,7 @@ static void check_rows(const struct row *rows, size_t count,
 	}
 }
 
-static void check_parsers(void **state)
+static void parsers_accept_only_valid_keys_and_ids(void **state)
 {
 	check_rows(keys, ARRAY_SIZE(keys), reservation_key_parse);
 	check_rows(clusters, ARRAY_SIZE(clusters), reservation_cluster_parse);
@@ -173,10 +173,10 @@ static void check_parsers(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(check_layout),
-		cmocka_unit_test(check_owners),
-		cmocka_unit_test(scenario_55_leading_zeros_count),
-		cmocka_unit_test(check_parsers),
+		cmocka_unit_test(key_is_cluster_id_then_node_id_big_endian),
+		cmocka_unit_test(key_owner_is_classified_and_described),
+		cmocka_unit_test(scenario_55_key_text_keeps_leading_zeros),
+		cmocka_unit_test(parsers_accept_only_valid_keys_and_ids),
 	};
 
 	return cmocka_run_group_tests_name("reservation keys", tests, NULL, NULL);

@@ -16,7 +16,7 @@
 
 #define RUNS 100000
 #define EVENTS 24           /* per run */
-#define REST_MS 260000      /* time to reach a steady state; a nexus backs off up to 60 s */
+#define CONVERGE_MS 260000      /* time to reach a steady state; a nexus backs off up to 60 s */
 #define QUIET_MS 120000     /* how long the steady state is observed */
 #define QUIET_CHECK_MS 30000
 #define QUIET_COMMANDS 40   /* limit per node in that time; each port group is polled */
@@ -82,7 +82,7 @@ static void bring_up(struct rig *rig)
 }
 
 /* Stop injecting errors. All nodes must converge, and then send only periodic checks. */
-static void check_rest(struct rig *rig)
+static void check_steady_state(struct rig *rig)
 {
 	uint32_t commands[RIG_NODES_MAX], generation;
 
@@ -93,7 +93,7 @@ static void check_rest(struct rig *rig)
 		rig->nodes[i].steps_left = 0;
 		rig->nodes[i].disk_error = 0;
 		for (size_t k = 0; k < rig->nodes[i].path_count; k++)
-			rig->nodes[i].paths[k].temper = RIG_WILLING;
+			rig->nodes[i].paths[k].pr_out_mode = RIG_NORMAL;
 		rig->nodes[i].config.check_interval_ms = QUIET_CHECK_MS;
 	}
 	bring_up(rig);
@@ -103,7 +103,7 @@ static void check_rest(struct rig *rig)
 	 */
 	for (int i = 0; i < 104; i++) {
 		write_all(rig);
-		rig_run(rig, REST_MS / 104);
+		rig_run(rig, CONVERGE_MS / 104);
 	}
 	for (size_t i = 0; i < rig->node_count; i++)
 		commands[i] = rig->nodes[i].commands;
@@ -115,7 +115,7 @@ static void check_rest(struct rig *rig)
 	if (!rig->broken && rig->unit.generation != generation)
 		rig->broken = "there is no end of changes";
 	for (size_t i = 0; i < rig->node_count && !rig->broken; i++) {
-		rig->culprit = i;
+		rig->failed_node = i;
 		if (rig->nodes[i].commands - commands[i] > QUIET_COMMANDS)
 			rig->broken = "there is no end of commands";
 	}
@@ -135,18 +135,18 @@ static void run(struct rig *rig, uint64_t seed, bool trace)
 	choose_types(rig);
 	model_prepare(rig);
 	rig->trace = trace;
-	rig_say(rig, 0, "and %zu more, %zu paths each, the unit has quirks %#x; %s",
+	rig_trace(rig, 0, "and %zu more, %zu paths each, the unit has quirks %#x; %s",
 		rig->node_count - 1, rig->nodes[0].path_count, rig->unit.quirks, model_kinds());
 	bring_up(rig);
 	rig_run(rig, 2000);
 	for (int i = 0; i < EVENTS && !rig->broken; i++) {
 		write_all(rig);
-		model_happen(rig);
+		model_next_event(rig);
 		write_all(rig);
 		rig_run(rig, 1U << choose(rig, 12));
 	}
 	if (!rig->broken)
-		check_rest(rig);
+		check_steady_state(rig);
 }
 
 /* Returns false, after printing the seed, if an invariant was violated. */
@@ -155,7 +155,7 @@ static bool run_seed(struct rig *rig, uint64_t seed, bool trace)
 	run(rig, seed, trace);
 	if (rig->broken)
 		printf("seed %llu, node %zu, %llu ms: %s (%s)\n", (unsigned long long)seed,
-		       rig->culprit + 1, (unsigned long long)rig->now_ms, rig->broken,
+		       rig->failed_node + 1, (unsigned long long)rig->now_ms, rig->broken,
 		       model_kinds());
 	return !rig->broken;
 }

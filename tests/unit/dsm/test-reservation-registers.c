@@ -8,18 +8,18 @@
 
 #include "scenario.h"
 
-static void scenario_1_registers_every_path(void **state)
+static void scenario_1_join_registers_every_path(void **state)
 {
 	struct rig *rig = *state;
 
 	join_both(rig, 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 	assert_true(admits(rig, A, 0) && admits(rig, A, 1));
 	assert_int_equal(rig->unit.type, SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-static void scenario_2_late_path_waits_for_its_key(void **state)
+static void scenario_2_recovered_path_is_disabled_until_registered(void **state)
 {
 	struct rig *rig = *state;
 
@@ -33,7 +33,7 @@ static void scenario_2_late_path_waits_for_its_key(void **state)
 }
 
 /* If the unregistered path were enabled, every second write would fail. */
-static void scenario_3_path_without_key_carries_nothing(void **state)
+static void scenario_3_unregistered_path_gets_no_io(void **state)
 {
 	const struct rig_plan plan = refuse_register(2, 5, 0x2400);
 	struct rig *rig = *state;
@@ -64,15 +64,15 @@ static void lose_register(struct rig *rig, enum rig_fate fate)
 	assert_int_equal(rig->plans[0].times, 0);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 	assert_true(admits(rig, A, 0) && admits(rig, A, 1));
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 }
 
-static void scenario_4_registered_without_answer(void **state)
+static void scenario_4_join_survives_lost_register_response(void **state)
 {
 	lose_register(*state, RIG_REPLY_LOST);
 }
 
-static void scenario_5_lost_register_is_repeated(void **state)
+static void scenario_5_lost_register_is_retried(void **state)
 {
 	lose_register(*state, RIG_LOST);
 }
@@ -81,7 +81,7 @@ static void scenario_5_lost_register_is_repeated(void **state)
  * The only remaining key could have been registered after a fence. The LUN does not report which
  * path has it, but PRGENERATION shows that only registrations have happened.
  */
-static void scenario_5_lost_register_is_no_fence(void **state)
+static void scenario_5_lost_register_is_not_a_fence(void **state)
 {
 	const struct rig_plan plan = {
 		.times = 1,
@@ -110,29 +110,29 @@ static void scenario_5_lost_register_is_no_fence(void **state)
 }
 
 /* An earlier session of this port left another key. Only an administrator may overwrite it. */
-static void scenario_6_another_key_on_our_path(void **state)
+static void scenario_6_other_key_on_path_needs_unfence(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t login;
 
 	rig_start(rig, 0, 1, 2);
-	login = sim_unit_login(&rig->unit, &rig->nodes[A].paths[0].port);
-	sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A2);
-	assert_int_equal(sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A2), 0);
-	sim_unit_logout(&rig->unit, login);
+	login = sim_lun_login(&rig->unit, &rig->nodes[A].paths[0].port);
+	sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A2);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_A2), 0);
+	sim_lun_logout(&rig->unit, login);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
 	assert_false(admits(rig, A, 0));
 	assert_true(admits(rig, A, 1));
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A2), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A2), 1);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_UNFENCE, 0), 0);
 	pass(rig, SETTLE_MS);
 	assert_true(admits(rig, A, 0));
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A2), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A2), 0);
 }
 
 /* An unfence allows overwriting other keys only for a limited time. */
-static void scenario_6_another_key_comes_later(void **state)
+static void scenario_6_other_key_after_unfence_is_not_overwritten(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t login;
@@ -142,19 +142,19 @@ static void scenario_6_another_key_comes_later(void **state)
 	pass(rig, SETTLE_MS);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_UNFENCE, 0), 0);
 	rig_down(rig, A, 0);
-	login = sim_unit_login(&rig->unit, &rig->nodes[A].paths[0].port);
+	login = sim_lun_login(&rig->unit, &rig->nodes[A].paths[0].port);
 	/* consumes the unit attention */
-	sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2);
-	assert_int_equal(sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2), 0);
-	sim_unit_logout(&rig->unit, login);
+	sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, KEY_A2), 0);
+	sim_lun_logout(&rig->unit, login);
 	rig_up(rig, A, 0);
 	pass(rig, SETTLE_MS);
 	assert_false(admits(rig, A, 0));
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A2), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A2), 1);
 }
 
 /* The restarted daemon has seen its key on the LUN. Then one path loses its registration. */
-static void a_path_that_was_seen_is_registered_again_at_once(void **state)
+static void path_losing_its_key_is_reregistered_immediately(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t nexus;
@@ -164,15 +164,15 @@ static void a_path_that_was_seen_is_registered_again_at_once(void **state)
 	rig_restart(rig, A, "");
 	pass(rig, SETTLE_MS);
 	nexus = rig->nodes[A].paths[0].nexus;
-	assert_int_equal(sim_unit_change(&rig->unit, nexus, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
-	sim_unit_nexus(&rig->unit, nexus)->robbed = true;
+	assert_int_equal(sim_lun_pr_out(&rig->unit, nexus, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
+	sim_lun_nexus(&rig->unit, nexus)->robbed = true;
 	assert_true(rig_write(rig, A));
 	pass(rig, 100);
-	assert_int_equal(sim_unit_key(&rig->unit, nexus), KEY_A);
+	assert_int_equal(sim_lun_key(&rig->unit, nexus), KEY_A);
 	assert_true(admits(rig, A, 0));
 }
 
-static void scenario_7_unit_forgets_with_the_session(void **state)
+static void scenario_7_per_login_key_is_registered_after_relogin(void **state)
 {
 	struct rig *rig = *state;
 
@@ -185,7 +185,7 @@ static void scenario_7_unit_forgets_with_the_session(void **state)
 }
 
 /* On tgt, each login leaves the key of the previous session behind. */
-static void scenario_7_keys_of_ended_sessions_are_swept(void **state)
+static void scenario_7_stale_keys_of_old_sessions_are_removed(void **state)
 {
 	struct rig *rig = *state;
 
@@ -201,8 +201,8 @@ static void scenario_7_keys_of_ended_sessions_are_swept(void **state)
 			rig_up(rig, node, i % 2);
 		}
 		pass(rig, SETTLE_MS);
-		assert_in_range(sim_unit_count(&rig->unit, KEY_A), 2, 36);
-		assert_in_range(sim_unit_count(&rig->unit, KEY_B), 2, 36);
+		assert_in_range(sim_lun_count(&rig->unit, KEY_A), 2, 36);
+		assert_in_range(sim_lun_count(&rig->unit, KEY_B), 2, 36);
 		for (enum node node = A; node <= B; node++) {
 			assert_int_equal(write_blocks(rig, node, 2), 2);
 			assert_int_equal(rig_state(rig, node), DSM_RESERVATION_STATE_JOINED);
@@ -211,7 +211,7 @@ static void scenario_7_keys_of_ended_sessions_are_swept(void **state)
 	assert_int_equal(rig->unit.type, SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS);
 }
 
-static void scenario_8_unit_remembers_the_port(void **state)
+static void scenario_8_registration_survives_relogin(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t changes;
@@ -223,11 +223,11 @@ static void scenario_8_unit_remembers_the_port(void **state)
 	pass(rig, SETTLE_MS);
 	assert_true(admits(rig, A, 0));
 	assert_true(rig->nodes[A].changes <= changes + 2);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 }
 
 /* Alternate between the two paths. */
-static uint32_t choose_in_turn(void *owner, uint32_t count)
+static uint32_t choose_alternating(void *owner, uint32_t count)
 {
 	uint32_t *turn = owner;
 
@@ -235,7 +235,7 @@ static uint32_t choose_in_turn(void *owner, uint32_t count)
 }
 
 /* RESERVATION CONFLICT on a registered path is a problem of that path, not a fence. */
-static void scenario_9_registered_path_is_refused(void **state)
+static void scenario_9_registered_path_with_conflicts_is_disabled(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t turn = 0;
@@ -243,7 +243,7 @@ static void scenario_9_registered_path_is_refused(void **state)
 	rig_start(rig, SIM_LIO | SIM_ONE_WRITES, 1, 2);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
-	rig->choose = choose_in_turn;
+	rig->choose = choose_alternating;
 	rig->owner = &turn;
 	for (int i = 0; i < 100; i++) {
 		write_blocks(rig, A, 1);
@@ -255,7 +255,7 @@ static void scenario_9_registered_path_is_refused(void **state)
 	assert_int_equal(write_blocks(rig, A, 100), 100);
 }
 
-static void scenario_10_without_keeping_over_power_loss(void **state)
+static void scenario_10_join_succeeds_without_aptpl_support(void **state)
 {
 	struct rig *rig = *state;
 
@@ -267,7 +267,7 @@ static void scenario_10_without_keeping_over_power_loss(void **state)
 	assert_false(rig->unit.aptpl);
 }
 
-static void scenario_11_35_keeps_keys_over_power_loss(void **state)
+static void scenario_11_35_aptpl_keys_survive_power_cycle(void **state)
 {
 	struct rig *rig = *state;
 
@@ -296,10 +296,10 @@ static void register_all_ports(struct rig *rig, uint32_t login)
 
 	scsi_cdb_pr_out(cdb, SCSI_PR_REGISTER, SCSI_PR_TYPE_NONE, sizeof(data));
 	scsi_pr_parameters_encode(data, &parameters);
-	assert_int_equal(sim_unit_try(&rig->unit, login, &command), 0);
+	assert_int_equal(sim_lun_try(&rig->unit, login, &command), 0);
 }
 
-static void scenario_12_a_key_on_all_ports_is_taken_over_and_back(void **state)
+static void scenario_12_all_tg_pt_key_is_adopted_and_unregistered(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t login;
@@ -308,29 +308,29 @@ static void scenario_12_a_key_on_all_ports_is_taken_over_and_back(void **state)
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
 	rig_down(rig, A, 0);
-	login = sim_unit_login(&rig->unit, &rig->nodes[A].paths[0].port);
-	assert_int_equal(sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
+	login = sim_lun_login(&rig->unit, &rig->nodes[A].paths[0].port);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_A, 0), 0);
 	register_all_ports(rig, login);
-	sim_unit_logout(&rig->unit, login);
+	sim_lun_logout(&rig->unit, login);
 	rig_up(rig, A, 0);
 	pass(rig, SETTLE_MS);
 	assert_true(admits(rig, A, 0) && admits(rig, A, 1));
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
-static void scenario_13_one_key_for_all_ports(void **state)
+static void scenario_13_initiator_wide_key_enables_all_paths(void **state)
 {
 	struct rig *rig = *state;
 
 	join_both(rig, SIM_INITIATOR_REGISTERS);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 1);
 	assert_true(admits(rig, A, 0) && admits(rig, A, 1));
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
-static void scenario_14_no_room_for_another_key(void **state)
+static void scenario_14_full_registration_table_disables_path(void **state)
 {
 	const struct rig_plan plan = refuse_register(2, 5, 0x5504);
 	struct dsm_reservation_view view;
@@ -346,7 +346,7 @@ static void scenario_14_no_room_for_another_key(void **state)
 	assert_non_null(strstr(view.nexuses[1].reason, "room"));
 }
 
-static void scenario_15_more_keys_than_fit(void **state)
+static void scenario_15_node_stays_joined_with_truncated_key_list(void **state)
 {
 	struct rig *rig = *state;
 
@@ -356,27 +356,27 @@ static void scenario_15_more_keys_than_fit(void **state)
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
-static void scenario_16_leaves_nothing_behind(void **state)
+static void scenario_16_leave_removes_keys_and_blocks_io(void **state)
 {
 	struct rig *rig = *state;
 
 	join_both(rig, 0);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 	assert_true(dsm_reservation_blocked(rig->nodes[A].machine));
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
 /* A path that returns BUSY still has its key, so the leave must wait for it. */
-static void scenario_16_left_is_without_a_key(void **state)
+static void scenario_16_leave_waits_for_busy_path(void **state)
 {
 	const struct rig_plan busy = {
 		.times = 2,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_OUT,
 		.action = SCSI_PR_REGISTER,
 		.path_id = 2,
@@ -388,27 +388,27 @@ static void scenario_16_left_is_without_a_key(void **state)
 	rig_plan(rig, &busy);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), 0);
 	assert_int_equal(rig->plans[0].times, 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
 /*
  * A has registered, but not seen the key yet. The LUN restarts and hides it until its path is back.
  */
-static void who_left_without_a_key_joins_anew(void **state)
+static void join_succeeds_after_leave_with_hidden_key(void **state)
 {
-	const struct dsm_reservation_order leave = { .verb = DSM_RESERVATION_LEAVE };
+	const struct dsm_reservation_request leave = { .verb = DSM_RESERVATION_LEAVE };
 	const struct rig_flight *flight = &((struct rig *)*state)->nodes[A].flight;
 	struct rig *rig = *state;
 
 	rig_start(rig, SIM_LIO, 1, 2);
-	rig->heads = true;
+	rig->group_per_port = true;
 	rig->nodes[A].config.aptpl = true;
 	bring_up(rig, A);
-	while (sim_unit_count(&rig->unit, KEY_A) == 0 || flight->phase != RIG_SENT ||
+	while (sim_lun_count(&rig->unit, KEY_A) == 0 || flight->phase != RIG_SENT ||
 	       flight->command.path_id != 2)
 		pass(rig, 1);
 	rig_power_cycle(rig);
-	assert_true(rig_order(rig, A, &leave));
+	assert_true(rig_request(rig, A, &leave));
 	rig_up(rig, A, 1);
 	pass(rig, SETTLE_MS);
 	assert_true(rig->nodes[A].done);
@@ -416,14 +416,14 @@ static void who_left_without_a_key_joins_anew(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 }
 
 /* Request a join at every moment while A is unregistering its keys. */
-static void who_was_leaving_writes_with_a_key_only(void **state)
+static void join_during_leave_writes_only_when_registered(void **state)
 {
-	const struct dsm_reservation_order join = { .verb = DSM_RESERVATION_JOIN };
+	const struct dsm_reservation_request join = { .verb = DSM_RESERVATION_JOIN };
 	const struct rig_flight *flight = &((struct rig *)*state)->nodes[A].flight;
 	struct rig *rig = *state;
 
@@ -437,10 +437,10 @@ static void who_was_leaving_writes_with_a_key_only(void **state)
 		assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), -EIO);
 		rig->nodes[A].disk_error = 0;
 		pass(rig, ms);
-		assert_true(rig_order(rig, A, &join));
+		assert_true(rig_request(rig, A, &join));
 		write_blocks(rig, A, 1);
 		pass(rig, SETTLE_MS);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 		assert_int_equal(write_blocks(rig, A, 10), 10);
 	}
 }
@@ -448,7 +448,7 @@ static void who_was_leaving_writes_with_a_key_only(void **state)
 /*
  * A node without a key must not write to an unreserved LUN, unless it is configured not to reserve.
  */
-static void scenario_16_without_a_key_nothing_is_written(void **state)
+static void scenario_16_no_writes_without_key_if_reserve_is_set(void **state)
 {
 	struct rig *rig = *state;
 
@@ -473,30 +473,30 @@ static void scenario_16_without_a_key_nothing_is_written(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		scenario(scenario_1_registers_every_path),
-		scenario(scenario_2_late_path_waits_for_its_key),
-		scenario(scenario_3_path_without_key_carries_nothing),
-		scenario(scenario_4_registered_without_answer),
-		scenario(scenario_5_lost_register_is_repeated),
-		scenario(scenario_5_lost_register_is_no_fence),
-		scenario(scenario_6_another_key_on_our_path),
-		scenario(scenario_6_another_key_comes_later),
-		scenario(a_path_that_was_seen_is_registered_again_at_once),
-		scenario(scenario_7_unit_forgets_with_the_session),
-		scenario(scenario_7_keys_of_ended_sessions_are_swept),
-		scenario(scenario_8_unit_remembers_the_port),
-		scenario(scenario_9_registered_path_is_refused),
-		scenario(scenario_10_without_keeping_over_power_loss),
-		scenario(scenario_11_35_keeps_keys_over_power_loss),
-		scenario(scenario_12_a_key_on_all_ports_is_taken_over_and_back),
-		scenario(scenario_13_one_key_for_all_ports),
-		scenario(scenario_14_no_room_for_another_key),
-		scenario(scenario_15_more_keys_than_fit),
-		scenario(scenario_16_leaves_nothing_behind),
-		scenario(scenario_16_left_is_without_a_key),
-		scenario(who_left_without_a_key_joins_anew),
-		scenario(who_was_leaving_writes_with_a_key_only),
-		scenario(scenario_16_without_a_key_nothing_is_written),
+		scenario(scenario_1_join_registers_every_path),
+		scenario(scenario_2_recovered_path_is_disabled_until_registered),
+		scenario(scenario_3_unregistered_path_gets_no_io),
+		scenario(scenario_4_join_survives_lost_register_response),
+		scenario(scenario_5_lost_register_is_retried),
+		scenario(scenario_5_lost_register_is_not_a_fence),
+		scenario(scenario_6_other_key_on_path_needs_unfence),
+		scenario(scenario_6_other_key_after_unfence_is_not_overwritten),
+		scenario(path_losing_its_key_is_reregistered_immediately),
+		scenario(scenario_7_per_login_key_is_registered_after_relogin),
+		scenario(scenario_7_stale_keys_of_old_sessions_are_removed),
+		scenario(scenario_8_registration_survives_relogin),
+		scenario(scenario_9_registered_path_with_conflicts_is_disabled),
+		scenario(scenario_10_join_succeeds_without_aptpl_support),
+		scenario(scenario_11_35_aptpl_keys_survive_power_cycle),
+		scenario(scenario_12_all_tg_pt_key_is_adopted_and_unregistered),
+		scenario(scenario_13_initiator_wide_key_enables_all_paths),
+		scenario(scenario_14_full_registration_table_disables_path),
+		scenario(scenario_15_node_stays_joined_with_truncated_key_list),
+		scenario(scenario_16_leave_removes_keys_and_blocks_io),
+		scenario(scenario_16_leave_waits_for_busy_path),
+		scenario(join_succeeds_after_leave_with_hidden_key),
+		scenario(join_during_leave_writes_only_when_registered),
+		scenario(scenario_16_no_writes_without_key_if_reserve_is_set),
 	};
 
 	return cmocka_run_group_tests_name("reservation registers", tests, NULL, NULL);

@@ -9,7 +9,7 @@
 static const uint32_t targets[] = { 0, SIM_TGT, SIM_LIO };
 
 /* Start two nodes with the same ID, and join the first. */
-static void start_twins(struct rig *rig, uint32_t quirks)
+static void start_duplicate_nodes(struct rig *rig, uint32_t quirks)
 {
 	rig_start(rig, quirks, 2, 2);
 	rig->nodes[B].config.key = KEY_A;
@@ -18,12 +18,12 @@ static void start_twins(struct rig *rig, uint32_t quirks)
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 }
 
-static void a_key_that_comes_after_a_loss_is_another_ones(void **state)
+static void same_key_appearing_after_key_loss_is_not_adopted(void **state)
 {
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		start_twins(rig, targets[i]);
+		start_duplicate_nodes(rig, targets[i]);
 		rig_power_cycle(rig);
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);
@@ -42,7 +42,7 @@ static void a_key_that_comes_after_a_loss_is_another_ones(void **state)
 }
 
 /* A's daemon crashes before it registers, and the other node with the same ID registers first. */
-static void a_join_that_was_cut_short_takes_no_key_for_its_own(void **state)
+static void interrupted_join_does_not_adopt_duplicate_key(void **state)
 {
 	struct rig *rig = *state;
 
@@ -59,24 +59,24 @@ static void a_join_that_was_cut_short_takes_no_key_for_its_own(void **state)
 		rig_restart(rig, A, "");
 		bring_up(rig, A);
 		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_TWIN);
+		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
 		assert_int_equal(write_blocks(rig, A, 10), 0);
 		assert_int_equal(write_blocks(rig, B, 10), 10);
 	}
 }
 
 /* Wait until A has sent PERSISTENT RESERVE IN with this service action. */
-static void wait_for_question(struct rig *rig, enum scsi_pr_in question)
+static void wait_for_pr_in(struct rig *rig, enum scsi_pr_in service_action)
 {
 	const struct rig_flight *flight = &rig->nodes[A].flight;
 
 	while (flight->phase != RIG_SENT || flight->command.data_in_length == 0 ||
-	       (flight->command.cdb[1] & 0x1f) != question)
+	       (flight->command.cdb[1] & 0x1f) != service_action)
 		pass(rig, 1);
 }
 
 /* A REGISTER of the crashed daemon is executed between two reads of the next daemon. */
-static void a_key_that_comes_late_hides_no_twin(void **state)
+static void late_register_does_not_hide_duplicate_id(void **state)
 {
 	struct rig *rig = *state;
 
@@ -89,11 +89,11 @@ static void a_key_that_comes_late_hides_no_twin(void **state)
 	bring_up(rig, B);
 	pass(rig, SETTLE_MS);
 	rig_restart(rig, A, "");
-	wait_for_question(rig, SCSI_PR_READ_RESERVATION);
-	assert_int_equal(sim_unit_change(&rig->unit, rig->nodes[A].paths[0].nexus, SCSI_PR_REGISTER,
+	wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
+	assert_int_equal(sim_lun_pr_out(&rig->unit, rig->nodes[A].paths[0].nexus, SCSI_PR_REGISTER,
 					 0, 0, KEY_A), 0);
 	pass(rig, 20000);
-	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_TWIN);
+	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
@@ -102,11 +102,11 @@ static void a_key_that_comes_late_hides_no_twin(void **state)
  * A truncated list hides A's key loss. Then a node with the same ID registers a key for all its
  * ports.
  */
-static void the_keys_of_a_twin_are_no_witness(void **state)
+static void duplicate_key_does_not_mask_key_loss(void **state)
 {
 	const struct rig_plan busy = {
 		.times = 1000,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_RESERVATION,
 		.path_id = 1,
@@ -122,7 +122,7 @@ static void the_keys_of_a_twin_are_no_witness(void **state)
 	rig->unit.crowd = rig->unit.generation = 2000;
 	rig_plan(rig, &busy);
 	rig_up(rig, A, 0);
-	wait_for_question(rig, SCSI_PR_READ_RESERVATION);
+	wait_for_pr_in(rig, SCSI_PR_READ_RESERVATION);
 	rig->unit.crowd = 0;
 	rig_up(rig, B, 1);
 	pass(rig, SETTLE_MS);
@@ -135,7 +135,7 @@ static void the_keys_of_a_twin_are_no_witness(void **state)
 }
 
 /* A is idle when it is fenced, and afterwards finds the same number of keys with its ID. */
-static void who_was_replaced_while_idle_knows(void **state)
+static void idle_node_detects_fence_despite_replacement(void **state)
 {
 	const uint64_t key_c = rig_key(2, false);
 	struct rig *rig = *state;
@@ -148,15 +148,15 @@ static void who_was_replaced_while_idle_knows(void **state)
 	assert_int_equal(tell(rig, 2, DSM_RESERVATION_FENCE, KEY_A), 0);
 	bring_up(rig, B);
 	pass(rig, 10000);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
-	assert_int_equal(sim_unit_count(&rig->unit, key_c), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
+	assert_int_equal(sim_lun_count(&rig->unit, key_c), 1);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 	assert_int_equal(write_blocks(rig, B, 10), 10);
 }
 
 /* Without READ FULL STATUS, a fence of another node must not make A distrust its own key. */
-static void a_node_that_boots_knows_its_key(void **state)
+static void rebooted_node_recognizes_own_key(void **state)
 {
 	struct rig *rig = *state;
 
@@ -174,24 +174,24 @@ static void a_node_that_boots_knows_its_key(void **state)
 }
 
 /* The old host was never fenced: its keys still existed when the new host was forced to join. */
-static void a_machine_that_was_replaced_stays_out(void **state)
+static void replaced_host_reports_duplicate_id(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO, SIM_NO_FULL_STATUS };
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		start_twins(rig, quirks[i]);
+		start_duplicate_nodes(rig, quirks[i]);
 		rig_crash(rig, A, false);
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_TWIN);
+		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_DUPLICATE_ID);
 		assert_int_equal(tell_force(rig, B, DSM_RESERVATION_JOIN), 0);
 		pass(rig, 20000);
 		assert_int_equal(rig_registrations(rig, A), 0);
 		rig_restart(rig, A, "boot 2");
 		bring_up(rig, A);
 		pass(rig, 20000);
-		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_TWIN);
+		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_DUPLICATE_ID);
 		assert_int_equal(write_blocks(rig, A, 10), 0);
 		assert_int_equal(write_blocks(rig, B, 10), 10);
 	}
@@ -208,13 +208,13 @@ static void wait_for_register(struct rig *rig, uint32_t path_id)
 }
 
 /* Preempt A's keys, and discard the unit attention so that A is not notified. */
-static void fence_quietly(struct rig *rig, size_t by)
+static void fence_without_notice(struct rig *rig, size_t by)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
 
 	rig_preempt(rig, by, A);
 	assert_int_equal(rig_registrations(rig, A), 0);
-	sim_unit_try(&rig->unit, rig->nodes[A].paths[0].nexus, &(struct sim_command){ .cdb = ready });
+	sim_lun_try(&rig->unit, rig->nodes[A].paths[0].nexus, &(struct sim_command){ .cdb = ready });
 }
 
 /* Register three ports with one command, so that PRGENERATION and the key count mask a fence. */
@@ -228,7 +228,7 @@ static void register_three(struct rig *rig)
 	rig->unit.generation++;
 }
 
-static void keys_are_asked_for_rather_than_counted(void **state)
+static void fence_is_detected_when_generation_masks_it(void **state)
 {
 	struct rig *rig = *state;
 
@@ -238,7 +238,7 @@ static void keys_are_asked_for_rather_than_counted(void **state)
 	pass(rig, SETTLE_MS);
 	rig_up(rig, A, 1);
 	wait_for_register(rig, 2);
-	fence_quietly(rig, B);
+	fence_without_notice(rig, B);
 	register_three(rig);
 	pass(rig, 10000);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
@@ -246,7 +246,7 @@ static void keys_are_asked_for_rather_than_counted(void **state)
 }
 
 /* The only key with A's ID is another node's, as READ FULL STATUS for the new path shows. */
-static void who_sees_only_a_twins_key_was_fenced(void **state)
+static void only_duplicate_key_remaining_means_fenced(void **state)
 {
 	struct rig *rig = *state;
 
@@ -258,7 +258,7 @@ static void who_sees_only_a_twins_key_was_fenced(void **state)
 	rig_up(rig, A, 0);
 	pass(rig, SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-	fence_quietly(rig, 2);
+	fence_without_notice(rig, 2);
 	rig_up(rig, B, 0);
 	pass(rig, SETTLE_MS);
 	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
@@ -274,7 +274,7 @@ static void who_sees_only_a_twins_key_was_fenced(void **state)
  * A's own key exists too, but its age is unknown after a reboot. A mere daemon restart stays
  * joined.
  */
-static void who_boots_beside_a_twin_stays_out(void **state)
+static void reboot_with_duplicate_key_does_not_join(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
 	struct rig *rig = *state;
@@ -286,19 +286,19 @@ static void who_boots_beside_a_twin_stays_out(void **state)
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);
 		rig_crash(rig, A, false);
-		assert_int_equal(sim_unit_change(&rig->unit, stranger(rig), SCSI_PR_REGISTER, 0, 0,
+		assert_int_equal(sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0,
 						 KEY_A), 0);
 		rig_restart(rig, A, boots ? "boot 2" : "");
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);
-		assert_int_equal(rig_state(rig, A), boots ? DSM_RESERVATION_STATE_TWIN
+		assert_int_equal(rig_state(rig, A), boots ? DSM_RESERVATION_STATE_DUPLICATE_ID
 							  : DSM_RESERVATION_STATE_JOINED);
 		assert_int_equal(write_blocks(rig, A, 10), boots ? 0 : 10);
 	}
 }
 
 /* PRGENERATION has 32 bits. A wrap to 0 must not be mistaken for a restart of the LUN. */
-static void a_generation_that_begins_anew_is_no_loss(void **state)
+static void generation_wrap_is_not_a_lun_restart(void **state)
 {
 	struct rig *rig = *state;
 
@@ -319,12 +319,12 @@ static void a_generation_that_begins_anew_is_no_loss(void **state)
 }
 
 /* The unlisted part of a truncated list may contain keys of another cluster or a duplicate ID. */
-static void nobody_comes_anew_into_a_crowd(void **state)
+static void first_join_with_truncated_list_needs_force(void **state)
 {
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-		start_twins(rig, targets[i]);
+		start_duplicate_nodes(rig, targets[i]);
 		rig->unit.crowd = 2000;
 		rig->unit.generation += 2000;
 		bring_up(rig, B);
@@ -342,7 +342,7 @@ static void nobody_comes_anew_into_a_crowd(void **state)
 }
 
 /* A's ID has changed, and another node may now have the old one. */
-static void nobody_fences_its_own_former_id(void **state)
+static void fence_of_own_previous_id_is_refused(void **state)
 {
 	struct rig *rig = *state;
 
@@ -357,19 +357,19 @@ static void nobody_fences_its_own_former_id(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		scenario(a_key_that_comes_after_a_loss_is_another_ones),
-		scenario(a_join_that_was_cut_short_takes_no_key_for_its_own),
-		scenario(a_key_that_comes_late_hides_no_twin),
-		scenario(the_keys_of_a_twin_are_no_witness),
-		scenario(who_was_replaced_while_idle_knows),
-		scenario(a_node_that_boots_knows_its_key),
-		scenario(a_machine_that_was_replaced_stays_out),
-		scenario(keys_are_asked_for_rather_than_counted),
-		scenario(who_sees_only_a_twins_key_was_fenced),
-		scenario(who_boots_beside_a_twin_stays_out),
-		scenario(a_generation_that_begins_anew_is_no_loss),
-		scenario(nobody_comes_anew_into_a_crowd),
-		scenario(nobody_fences_its_own_former_id),
+		scenario(same_key_appearing_after_key_loss_is_not_adopted),
+		scenario(interrupted_join_does_not_adopt_duplicate_key),
+		scenario(late_register_does_not_hide_duplicate_id),
+		scenario(duplicate_key_does_not_mask_key_loss),
+		scenario(idle_node_detects_fence_despite_replacement),
+		scenario(rebooted_node_recognizes_own_key),
+		scenario(replaced_host_reports_duplicate_id),
+		scenario(fence_is_detected_when_generation_masks_it),
+		scenario(only_duplicate_key_remaining_means_fenced),
+		scenario(reboot_with_duplicate_key_does_not_join),
+		scenario(generation_wrap_is_not_a_lun_restart),
+		scenario(first_join_with_truncated_list_needs_force),
+		scenario(fence_of_own_previous_id_is_refused),
 	};
 
 	return cmocka_run_group_tests_name("whose key it is", tests, NULL, NULL);

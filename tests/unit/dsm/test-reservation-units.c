@@ -9,7 +9,7 @@
 
 /* ---- daemon and LUN restarts ---- */
 
-static void scenario_32_restart_changes_nothing(void **state)
+static void scenario_32_daemon_restart_changes_no_keys(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t generation;
@@ -25,7 +25,7 @@ static void scenario_32_restart_changes_nothing(void **state)
 	assert_int_equal(rig->unit.generation, generation);
 }
 
-static void scenario_34_unit_forgets_everybody(void **state)
+static void scenario_34_key_loss_rejoins_only_if_configured(void **state)
 {
 	struct rig *rig = *state;
 
@@ -49,7 +49,7 @@ static void scenario_34_unit_forgets_everybody(void **state)
 }
 
 /* A is fenced and reboots. Then the LUN loses its keys and reservation. */
-static void scenario_34_the_fenced_stay_out_when_the_unit_forgets(void **state)
+static void scenario_34_fenced_node_stays_blocked_after_key_loss(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
 	struct rig *rig = *state;
@@ -83,13 +83,13 @@ static void scenario_34_the_fenced_stay_out_when_the_unit_forgets(void **state)
 /* Register a key of another cluster, and return the login of its initiator. */
 static uint32_t register_foreign(struct rig *rig)
 {
-	const uint32_t login = stranger(rig);
+	const uint32_t login = login_other_initiator(rig);
 
-	sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_FOREIGN);
+	sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, KEY_FOREIGN);
 	return login;
 }
 
-static void scenario_51_another_cluster(void **state)
+static void scenario_51_foreign_key_blocks_join_without_force(void **state)
 {
 	struct rig *rig = *state;
 
@@ -106,26 +106,26 @@ static void scenario_51_another_cluster(void **state)
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 	assert_int_equal(rig->nodes[A].changes, 0);
 	assert_int_equal(tell_force(rig, A, DSM_RESERVATION_JOIN), 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_FOREIGN), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_FOREIGN), 1);
 }
 
 /* Another host is verifying that two paths reach the same LUN, or has left its probe key. */
-static void a_mark_keeps_nobody_out(void **state)
+static void probe_key_of_other_host_does_not_block_join(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
-	const uint64_t mark = reservation_mark(0xa1b2c3, 0);
+	const uint64_t mark = reservation_probe_key(0xa1b2c3, 0);
 	struct rig *rig = *state;
 	uint32_t login;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
 		rig_start(rig, quirks[i], 2, 2);
-		login = stranger(rig);
-		sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, mark);
-		assert_int_equal(sim_unit_count(&rig->unit, mark), 1);
+		login = login_other_initiator(rig);
+		sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, 0, mark);
+		assert_int_equal(sim_lun_count(&rig->unit, mark), 1);
 		bring_up(rig, A);
 		pass(rig, SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-		sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, mark, 0);
+		sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, mark, 0);
 		bring_up(rig, B);
 		pass(rig, 2 * SETTLE_MS);
 		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
@@ -137,7 +137,7 @@ static void a_mark_keeps_nobody_out(void **state)
 /*
  * The daemon crashed while verifying paths. Its probe keys remain, along with one of another host.
  */
-static void a_mark_that_was_left_gives_way(void **state)
+static void own_key_replaces_stale_probe_keys(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO, SIM_NO_FULL_STATUS };
 	struct rig *rig = *state;
@@ -146,21 +146,21 @@ static void a_mark_that_was_left_gives_way(void **state)
 		const uint32_t *logins[] = { &rig->nodes[A].paths[0].nexus, &rig->nodes[A].paths[1].nexus };
 
 		rig_start(rig, quirks[i], 2, 2);
-		sim_unit_change(&rig->unit, stranger(rig), SCSI_PR_REGISTER, 0, 0,
-				reservation_mark(0xa1b2c3, 0));
+		sim_lun_pr_out(&rig->unit, login_other_initiator(rig), SCSI_PR_REGISTER, 0, 0,
+				reservation_probe_key(0xa1b2c3, 0));
 		bring_up(rig, A);
 		for (uint8_t k = 0; k < 2; k++)
-			while (sim_unit_count(&rig->unit, reservation_mark(7, k)) == 0)
-				sim_unit_change(&rig->unit, *logins[k], SCSI_PR_REGISTER, 0, 0,
-						reservation_mark(7, k));
+			while (sim_lun_count(&rig->unit, reservation_probe_key(7, k)) == 0)
+				sim_lun_pr_out(&rig->unit, *logins[k], SCSI_PR_REGISTER, 0, 0,
+						reservation_probe_key(7, k));
 		pass(rig, 2 * SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 2);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 2);
 		assert_true(admits(rig, A, 0) && admits(rig, A, 1));
 	}
 }
 
-static void scenario_51_another_cluster_leaves(void **state)
+static void scenario_51_join_is_manual_after_foreign_key_is_gone(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t login;
@@ -170,7 +170,7 @@ static void scenario_51_another_cluster_leaves(void **state)
 	bring_up(rig, A);
 	pass(rig, 10000);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_JOIN, 0), -EKEYREJECTED);
-	sim_unit_change(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_FOREIGN, 0);
+	sim_lun_pr_out(&rig->unit, login, SCSI_PR_REGISTER, 0, KEY_FOREIGN, 0);
 	pass(rig, 20000);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FOREIGN);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), -EKEYREJECTED);
@@ -180,14 +180,14 @@ static void scenario_51_another_cluster_leaves(void **state)
 }
 
 /* The target restarts and loses all keys. A node that was refused earlier must still not join. */
-static void scenario_51_53_keys_are_gone_for_a_moment(void **state)
+static void scenario_51_53_refused_node_does_not_join_after_key_loss(void **state)
 {
 	const struct {
 		uint64_t key;
 		enum dsm_reservation_state state;
 	} rows[] = {
 		{ KEY_FOREIGN, DSM_RESERVATION_STATE_FOREIGN },
-		{ KEY_A, DSM_RESERVATION_STATE_TWIN },
+		{ KEY_A, DSM_RESERVATION_STATE_DUPLICATE_ID },
 	};
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
 	struct rig *rig = *state;
@@ -218,7 +218,7 @@ static void scenario_51_53_keys_are_gone_for_a_moment(void **state)
 }
 
 /* The power cycle resets PRGENERATION. */
-static void scenario_35_fenced_after_the_unit_kept_the_keys(void **state)
+static void scenario_35_fence_after_aptpl_restart_is_detected(void **state)
 {
 	struct rig *rig = *state;
 
@@ -247,7 +247,7 @@ static void scenario_35_fenced_after_the_unit_kept_the_keys(void **state)
 /*
  * A is fenced before it sees that the keys survived. With one path, the fence leaves no evidence.
  */
-static void scenario_35_fenced_before_the_first_look(void **state)
+static void scenario_35_fence_before_first_read_blocks_writes(void **state)
 {
 	struct rig *rig = *state;
 
@@ -274,7 +274,7 @@ static void scenario_35_fenced_before_the_first_look(void **state)
 	}
 }
 
-static void scenario_34_another_cluster_was_faster(void **state)
+static void scenario_34_no_rejoin_if_other_cluster_registered_first(void **state)
 {
 	struct rig *rig = *state;
 
@@ -285,19 +285,19 @@ static void scenario_34_another_cluster_was_faster(void **state)
 	bring_up(rig, A);
 	pass(rig, 20000);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_LOST);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 	assert_int_equal(write_blocks(rig, A, 10), 0);
 }
 
 /* Both read the keys before either registers. One joins, or both back off and leave no key. */
-static void scenario_51_53_two_come_together(void **state)
+static void scenario_51_53_conflicting_joins_admit_at_most_one_node(void **state)
 {
 	const struct {
 		uint64_t key;
 		enum dsm_reservation_state state;
 	} rows[] = {
 		{ KEY_FOREIGN, DSM_RESERVATION_STATE_FOREIGN },
-		{ KEY_A, DSM_RESERVATION_STATE_TWIN },
+		{ KEY_A, DSM_RESERVATION_STATE_DUPLICATE_ID },
 	};
 	struct rig *rig = *state;
 
@@ -326,7 +326,7 @@ static void scenario_51_53_two_come_together(void **state)
 	}
 }
 
-static void scenario_52_another_cluster_comes(void **state)
+static void scenario_52_later_foreign_key_does_not_affect_node(void **state)
 {
 	struct rig *rig = *state;
 
@@ -335,10 +335,10 @@ static void scenario_52_another_cluster_comes(void **state)
 	pass(rig, 20000);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_FOREIGN), 1);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_FOREIGN), 1);
 }
 
-static void scenario_53_two_nodes_with_one_id(void **state)
+static void scenario_53_second_node_with_same_id_is_refused(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT };
 	struct rig *rig = *state;
@@ -351,7 +351,7 @@ static void scenario_53_two_nodes_with_one_id(void **state)
 		bring_up(rig, B);
 		pass(rig, SETTLE_MS);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
-		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_TWIN);
+		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_DUPLICATE_ID);
 		assert_int_equal(rig->nodes[B].changes, 0);
 		assert_int_equal(write_blocks(rig, B, 10), 0);
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_JOIN, 0), -EKEYREJECTED);
@@ -359,7 +359,7 @@ static void scenario_53_two_nodes_with_one_id(void **state)
 }
 
 /* A crashes and is fenced, and another host replaces it with the same ID. Then A starts again. */
-static void scenario_53_a_replaced_node_comes_back(void **state)
+static void scenario_53_replaced_node_does_not_rejoin(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
 	struct rig *rig = *state;
@@ -383,7 +383,7 @@ static void scenario_53_a_replaced_node_comes_back(void **state)
 		rig_restart(rig, A, booted ? "boot 2" : "");
 		bring_up(rig, A);
 		pass(rig, 10000);
-		assert_int_equal(rig_state(rig, A), booted ? DSM_RESERVATION_STATE_TWIN
+		assert_int_equal(rig_state(rig, A), booted ? DSM_RESERVATION_STATE_DUPLICATE_ID
 							   : DSM_RESERVATION_STATE_FENCED);
 		assert_int_equal(write_blocks(rig, A, 10), 0);
 		assert_int_equal(write_blocks(rig, other, 10), 10);
@@ -396,7 +396,7 @@ static void scenario_53_a_replaced_node_comes_back(void **state)
 	}
 }
 
-static void scenario_53_a_node_comes_back_after_its_boot(void **state)
+static void scenario_53_node_rejoins_after_reboot(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
 	struct rig *rig = *state;
@@ -417,26 +417,26 @@ static void scenario_53_a_node_comes_back_after_its_boot(void **state)
 	}
 }
 
-static void scenario_56_reserved_the_old_way(void **state)
+static void scenario_56_scsi2_reservation_delays_join(void **state)
 {
 	const uint8_t reserve[SCSI_CDB_SIZE] = { 0x16 };
 	struct rig *rig = *state;
 	uint32_t login;
 
 	rig_start(rig, 0, 1, 2);
-	login = stranger(rig);
-	assert_int_equal(sim_unit_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }),
+	login = login_other_initiator(rig);
+	assert_int_equal(sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }),
 			 0);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_BLOCKED);
 	assert_int_equal(write_blocks(rig, A, 10), 0);
-	sim_unit_logout(&rig->unit, login);
+	sim_lun_logout(&rig->unit, login);
 	pass(rig, 2 * SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 }
 
-static void scenario_59_unit_without_reservations(void **state)
+static void scenario_59_lun_without_reservations_allows_io(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t before;
@@ -455,11 +455,11 @@ static void scenario_59_unit_without_reservations(void **state)
 }
 
 /* The LUN had keys before, so rejecting READ KEYS at times must not allow unregistered writes. */
-static void scenario_59_keys_that_are_not_told(void **state)
+static void scenario_59_rejected_read_keys_keeps_io_blocked(void **state)
 {
 	const struct rig_plan refused = {
 		.times = 3,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.answer = { .status = SCSI_CHECK_CONDITION, .key = 5, .code = 0x2000 },
@@ -480,12 +480,12 @@ static void scenario_59_keys_that_are_not_told(void **state)
 	assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
 }
 
-static void scenario_61_reset_by_another(void **state)
+static void scenario_61_node_stays_joined_after_lun_reset(void **state)
 {
 	struct rig *rig = *state;
 
 	join_both(rig, 0);
-	assert_true(sim_unit_reset(&rig->unit, rig->nodes[B].paths[0].nexus));
+	assert_true(sim_lun_reset(&rig->unit, rig->nodes[B].paths[0].nexus));
 	write_blocks(rig, A, 5);
 	pass(rig, SETTLE_MS);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
@@ -493,7 +493,7 @@ static void scenario_61_reset_by_another(void **state)
 }
 
 /* The path's port group is unavailable at first. The path is registered once that changes. */
-static void scenario_63_group_is_unavailable(void **state)
+static void scenario_63_unavailable_path_is_registered_later(void **state)
 {
 	struct rig_plan plan = refuse_register(2, 2, 0x040c);
 	struct rig *rig = *state;
@@ -511,21 +511,21 @@ static void scenario_63_group_is_unavailable(void **state)
 
 /* ---- arrays with two controllers ---- */
 
-static void join_two_heads(struct rig *rig, uint32_t quirks)
+static void join_two_controllers(struct rig *rig, uint32_t quirks)
 {
 	rig_start(rig, quirks, 2, 2);
-	rig->heads = true;
+	rig->group_per_port = true;
 	bring_up(rig, A);
 	bring_up(rig, B);
 	pass(rig, 2 * SETTLE_MS);
 }
 
-static void scenario_73_a_key_is_seen_through_its_own_head(void **state)
+static void scenario_73_path_needs_key_seen_on_its_controller(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_TGT, SIM_LIO };
 	const struct rig_plan silent = {
 		.times = 1000,
-		.fate = RIG_ANSWERED,
+		.fate = RIG_INJECTED,
 		.opcode = SCSI_PERSISTENT_RESERVE_IN,
 		.action = SCSI_PR_READ_KEYS,
 		.path_id = 2,
@@ -534,7 +534,7 @@ static void scenario_73_a_key_is_seen_through_its_own_head(void **state)
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		join_two_heads(rig, quirks[i]);
+		join_two_controllers(rig, quirks[i]);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_JOINED);
 		assert_true(admits(rig, A, 0) && admits(rig, A, 1));
 		assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), 0);
@@ -550,16 +550,16 @@ static void scenario_73_a_key_is_seen_through_its_own_head(void **state)
 }
 
 /* The controllers have stopped sharing their reservation state. */
-static void scenario_73_a_fence_goes_through_each_head(void **state)
+static void scenario_73_fence_preempts_on_each_controller(void **state)
 {
 	static const uint32_t quirks[] = { 0, SIM_LIO };
 	struct rig *rig = *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(quirks); i++) {
-		join_two_heads(rig, quirks[i]);
-		rig->unit.quirks |= SIM_HEADS_APART;
+		join_two_controllers(rig, quirks[i]);
+		rig->unit.quirks |= SIM_SPLIT_CONTROLLERS;
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 		pass(rig, 20000);
 		assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_FENCED);
 		assert_int_equal(rig_state(rig, B), DSM_RESERVATION_STATE_JOINED);
@@ -583,13 +583,13 @@ static void hang(struct rig *rig, uint32_t path_id)
 }
 
 /* B is still logged in to the hung controllers, but they do not respond. */
-static void heads_that_hang_keep_no_fence_from_the_others(void **state)
+static void fence_succeeds_despite_hung_controllers(void **state)
 {
 	struct rig *rig = *state;
 
 	for (size_t good = 0; good < 3; good++) {
 		rig_start(rig, 0, 2, 3);
-		rig->heads = true;
+		rig->group_per_port = true;
 		bring_up(rig, A);
 		bring_up(rig, B);
 		pass(rig, 2 * SETTLE_MS);
@@ -597,30 +597,30 @@ static void heads_that_hang_keep_no_fence_from_the_others(void **state)
 			if (path != good)
 				hang(rig, rig->nodes[B].paths[path].id);
 		assert_int_equal(tell(rig, B, DSM_RESERVATION_FENCE, KEY_A), 0);
-		assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+		assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 	}
 }
 
-static void scenario_73_heads_that_differ_protect_nothing(void **state)
+static void scenario_73_split_controllers_make_fence_unsupported(void **state)
 {
 	struct rig *rig = *state;
 
-	join_two_heads(rig, SIM_HEADS_APART);
+	join_two_controllers(rig, SIM_SPLIT_CONTROLLERS);
 	pass(rig, 20000);
 	assert_int_equal(rig_state(rig, A), DSM_RESERVATION_STATE_SPLIT);
 	assert_true(admits(rig, A, 0) && !admits(rig, A, 1));
 	assert_int_equal(write_blocks(rig, A, 10), 10);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_FENCE, KEY_B), -EOPNOTSUPP);
 	assert_int_equal(tell(rig, A, DSM_RESERVATION_LEAVE, 0), 0);
-	assert_int_equal(sim_unit_count(&rig->unit, KEY_A), 0);
+	assert_int_equal(sim_lun_count(&rig->unit, KEY_A), 0);
 }
 
 /* ---- error responses ---- */
 
 /* The node must join even if the first three REGISTER commands fail with any of these. */
-static void scenario_67_any_answer_to_register(void **state)
+static void scenario_67_join_survives_any_register_error(void **state)
 {
-	static const struct sim_answer answers[] = {
+	static const struct sim_response answers[] = {
 		{ .status = SCSI_BUSY },
 		{ .status = SCSI_TASK_SET_FULL },
 		{ .status = SCSI_TASK_ABORTED },
@@ -658,7 +658,7 @@ static void scenario_67_any_answer_to_register(void **state)
 	}
 }
 
-static void scenario_68_storm_of_attentions(void **state)
+static void scenario_68_node_survives_unit_attention_storm(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t commands;
@@ -667,7 +667,7 @@ static void scenario_68_storm_of_attentions(void **state)
 	commands = rig->nodes[A].commands;
 	rig_plan(rig, &(struct rig_plan){
 			      .times = 20,
-			      .fate = RIG_ANSWERED,
+			      .fate = RIG_INJECTED,
 			      .opcode = SCSI_PERSISTENT_RESERVE_IN,
 			      .action = SCSI_PR_READ_KEYS,
 			      .answer = { .status = SCSI_CHECK_CONDITION, .key = 6, .code = 0x2a03 },
@@ -682,33 +682,33 @@ static void scenario_68_storm_of_attentions(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		scenario(scenario_32_restart_changes_nothing),
-		scenario(scenario_34_unit_forgets_everybody),
-		scenario(scenario_34_another_cluster_was_faster),
-		scenario(scenario_34_the_fenced_stay_out_when_the_unit_forgets),
-		scenario(scenario_35_fenced_after_the_unit_kept_the_keys),
-		scenario(scenario_35_fenced_before_the_first_look),
-		scenario(scenario_51_another_cluster),
-		scenario(a_mark_keeps_nobody_out),
-		scenario(a_mark_that_was_left_gives_way),
-		scenario(scenario_51_another_cluster_leaves),
-		scenario(scenario_51_53_keys_are_gone_for_a_moment),
-		scenario(scenario_51_53_two_come_together),
-		scenario(scenario_52_another_cluster_comes),
-		scenario(scenario_53_two_nodes_with_one_id),
-		scenario(scenario_53_a_replaced_node_comes_back),
-		scenario(scenario_53_a_node_comes_back_after_its_boot),
-		scenario(scenario_56_reserved_the_old_way),
-		scenario(scenario_59_unit_without_reservations),
-		scenario(scenario_59_keys_that_are_not_told),
-		scenario(scenario_61_reset_by_another),
-		scenario(scenario_63_group_is_unavailable),
-		scenario(scenario_73_a_key_is_seen_through_its_own_head),
-		scenario(scenario_73_a_fence_goes_through_each_head),
-		scenario(scenario_73_heads_that_differ_protect_nothing),
-		scenario(heads_that_hang_keep_no_fence_from_the_others),
-		scenario(scenario_67_any_answer_to_register),
-		scenario(scenario_68_storm_of_attentions),
+		scenario(scenario_32_daemon_restart_changes_no_keys),
+		scenario(scenario_34_key_loss_rejoins_only_if_configured),
+		scenario(scenario_34_no_rejoin_if_other_cluster_registered_first),
+		scenario(scenario_34_fenced_node_stays_blocked_after_key_loss),
+		scenario(scenario_35_fence_after_aptpl_restart_is_detected),
+		scenario(scenario_35_fence_before_first_read_blocks_writes),
+		scenario(scenario_51_foreign_key_blocks_join_without_force),
+		scenario(probe_key_of_other_host_does_not_block_join),
+		scenario(own_key_replaces_stale_probe_keys),
+		scenario(scenario_51_join_is_manual_after_foreign_key_is_gone),
+		scenario(scenario_51_53_refused_node_does_not_join_after_key_loss),
+		scenario(scenario_51_53_conflicting_joins_admit_at_most_one_node),
+		scenario(scenario_52_later_foreign_key_does_not_affect_node),
+		scenario(scenario_53_second_node_with_same_id_is_refused),
+		scenario(scenario_53_replaced_node_does_not_rejoin),
+		scenario(scenario_53_node_rejoins_after_reboot),
+		scenario(scenario_56_scsi2_reservation_delays_join),
+		scenario(scenario_59_lun_without_reservations_allows_io),
+		scenario(scenario_59_rejected_read_keys_keeps_io_blocked),
+		scenario(scenario_61_node_stays_joined_after_lun_reset),
+		scenario(scenario_63_unavailable_path_is_registered_later),
+		scenario(scenario_73_path_needs_key_seen_on_its_controller),
+		scenario(scenario_73_fence_preempts_on_each_controller),
+		scenario(scenario_73_split_controllers_make_fence_unsupported),
+		scenario(fence_succeeds_despite_hung_controllers),
+		scenario(scenario_67_join_survives_any_register_error),
+		scenario(scenario_68_node_survives_unit_attention_storm),
 	};
 
 	return cmocka_run_group_tests_name("reservation units", tests, NULL, NULL);

@@ -17,7 +17,7 @@
 
 #include "pathd/scsi-reserve.h"
 
-static void check_types(void **state)
+static void reservation_types_are_parsed(void **state)
 {
 	static const struct {
 		const char *text;
@@ -52,7 +52,7 @@ static void check_types(void **state)
 	}
 }
 
-static void check_blocks(void **state)
+static void cdbs_and_parameter_list_are_encoded(void **state)
 {
 	static const uint8_t read_keys[SCSI_CDB_SIZE] = { 0x5e, 0x00, 0, 0, 0, 0, 0, 0x20, 0x00 };
 	static const uint8_t preempt[SCSI_CDB_SIZE] = { 0x5f, 0x05, 0x07, 0, 0, 0, 0, 0, 0x18 };
@@ -94,7 +94,7 @@ static const uint8_t keys[] = {
 	0x00, 0x01, 0xaa, 0xbb, 0xcc, 0xcc, 0xbb, 0xaa, 0x00, 0x02,
 };
 
-static void check_keys(void **state)
+static void read_keys_is_decoded_at_any_length(void **state)
 {
 	static const uint8_t absurd[16] = { 0, 0, 0, 1, 0xff, 0xff, 0xff, 0xff, 1, 2, 3 };
 	static const uint8_t padded[24] = { 0, 0, 0, 1, 0, 0, 0, 8, 1, 2, 3, 4, 5, 6, 7, 8, 9 };
@@ -118,7 +118,7 @@ static void check_keys(void **state)
 	assert_int_equal(out.count, 1);
 }
 
-static void check_reservation(void **state)
+static void read_reservation_is_decoded_and_validated(void **state)
 {
 	static const struct {
 		uint8_t additional, scope_type;
@@ -160,7 +160,7 @@ static void check_reservation(void **state)
 	}
 }
 
-static void check_capabilities(void **state)
+static void report_capabilities_is_decoded(void **state)
 {
 	static const uint8_t tgt[] = { 0x00, 0x08, 0x00, 0x80, 0xea, 0x01, 0x00, 0x00 };
 	static const uint8_t lio[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
@@ -207,7 +207,7 @@ static const uint8_t status[] = {
 	0, 0, 0, 0, 0, 0, 0, 0,
 };
 
-static void check_status(void **state)
+static void full_status_is_decoded_for_each_transport(void **state)
 {
 	static const uint8_t isid[6] = { 0x80, 0x00, 0x00, 0x02, 0x00, 0x01 };
 	struct scsi_pr_registration out;
@@ -236,7 +236,7 @@ static void check_status(void **state)
 }
 
 /* A list that is truncated at any length must not appear complete. */
-static void check_cut_status(void **state)
+static void truncated_full_status_returns_eproto(void **state)
 {
 	struct scsi_pr_registration out;
 
@@ -255,7 +255,7 @@ static void check_cut_status(void **state)
 }
 
 /* Length fields that are inconsistent with the data. */
-static void check_absurd_status(void **state)
+static void bad_length_in_full_status_returns_eproto(void **state)
 {
 	static const struct {
 		size_t at;
@@ -286,14 +286,14 @@ static void check_absurd_status(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(check_types),
-		cmocka_unit_test(check_blocks),
-		cmocka_unit_test(check_keys),
-		cmocka_unit_test(check_reservation),
-		cmocka_unit_test(check_capabilities),
-		cmocka_unit_test(check_status),
-		cmocka_unit_test(check_cut_status),
-		cmocka_unit_test(check_absurd_status),
+		cmocka_unit_test(reservation_types_are_parsed),
+		cmocka_unit_test(cdbs_and_parameter_list_are_encoded),
+		cmocka_unit_test(read_keys_is_decoded_at_any_length),
+		cmocka_unit_test(read_reservation_is_decoded_and_validated),
+		cmocka_unit_test(report_capabilities_is_decoded),
+		cmocka_unit_test(full_status_is_decoded_for_each_transport),
+		cmocka_unit_test(truncated_full_status_returns_eproto),
+		cmocka_unit_test(bad_length_in_full_status_returns_eproto),
 	};
 
 	return cmocka_run_group_tests_name("persistent reserve", tests, NULL, NULL);

@@ -11,7 +11,7 @@
 #include "scenario.h"
 
 #define CONFLICT SCSI_RESERVATION_CONFLICT
-#define BY_UNIT 0xff /* the command is passed through to the LUN */
+#define PASSED 0xff /* the command is passed through to the LUN */
 #define RESET_OCCURRED 0x062900
 
 static const uint8_t reserve[] = { 0x16, 0, 0, 0, 0, 0 };
@@ -21,7 +21,7 @@ static const uint8_t inquiry[] = { SCSI_INQUIRY, 0, 0, 0, 36, 0 };
 
 struct cluster {
 	struct rig *rig;
-	struct dsm_scsi2 above[2]; /* emulation state of each node */
+	struct dsm_scsi2 emulation[2]; /* emulation state of each node */
 	enum dsm_scsi2_action action[2];
 };
 
@@ -37,31 +37,31 @@ static void begin(struct cluster *cluster, enum node node, const uint8_t *cdb)
 {
 	const struct dsm_reservation_view view = view_of(cluster, node);
 
-	cluster->action[node] = dsm_scsi2_command(&cluster->above[node], cdb, &view);
+	cluster->action[node] = dsm_scsi2_command(&cluster->emulation[node], cdb, &view);
 }
 
-static void end_order(struct cluster *cluster, enum node node, int result)
+static void complete_request(struct cluster *cluster, enum node node, int result)
 {
 	const struct dsm_reservation_view view = view_of(cluster, node);
 
-	cluster->action[node] = dsm_scsi2_ended(&cluster->above[node], result, &view);
+	cluster->action[node] = dsm_scsi2_request_done(&cluster->emulation[node], result, &view);
 }
 
 /** Run one reservation request to completion. */
 static void step(struct cluster *cluster, enum node node)
 {
-	assert_int_equal(cluster->action[node], DSM_SCSI2_ORDER);
-	end_order(cluster, node, tell_with(cluster->rig, node, &cluster->above[node].order));
+	assert_int_equal(cluster->action[node], DSM_SCSI2_REQUEST);
+	complete_request(cluster, node, tell_with(cluster->rig, node, &cluster->emulation[node].order));
 }
 
 /** Return the SCSI status, or sense key, ASC and ASCQ. */
-static uint32_t answer_of(const struct cluster *cluster, enum node node)
+static uint32_t response_of(const struct cluster *cluster, enum node node)
 {
-	const struct dsm_scsi2_answer *answer = &cluster->above[node].answer;
+	const struct dsm_scsi2_response *answer = &cluster->emulation[node].answer;
 
 	if (cluster->action[node] == DSM_SCSI2_PASS)
-		return BY_UNIT;
-	assert_int_equal(cluster->action[node], DSM_SCSI2_ANSWER);
+		return PASSED;
+	assert_int_equal(cluster->action[node], DSM_SCSI2_RESPOND);
 	if (answer->status != SCSI_CHECK_CONDITION)
 		return answer->status;
 	return (uint32_t)answer->key << 16 | (uint32_t)answer->asc << 8 | answer->ascq;
@@ -69,12 +69,12 @@ static uint32_t answer_of(const struct cluster *cluster, enum node node)
 
 static uint32_t finish(struct cluster *cluster, enum node node)
 {
-	while (cluster->action[node] == DSM_SCSI2_ORDER)
+	while (cluster->action[node] == DSM_SCSI2_REQUEST)
 		step(cluster, node);
-	return answer_of(cluster, node);
+	return response_of(cluster, node);
 }
 
-static uint32_t ask(struct cluster *cluster, enum node node, const uint8_t *cdb)
+static uint32_t run_command(struct cluster *cluster, enum node node, const uint8_t *cdb)
 {
 	begin(cluster, node, cdb);
 	return finish(cluster, node);
@@ -82,7 +82,7 @@ static uint32_t ask(struct cluster *cluster, enum node node, const uint8_t *cdb)
 
 static uint32_t reset(struct cluster *cluster, enum node node)
 {
-	cluster->action[node] = dsm_scsi2_reset(&cluster->above[node]);
+	cluster->action[node] = dsm_scsi2_reset(&cluster->emulation[node]);
 	return finish(cluster, node);
 }
 
@@ -108,39 +108,39 @@ static void start(struct cluster *cluster, struct rig *rig, uint32_t quirks)
 
 /* ---- sequential commands ---- */
 
-static void check_turns(struct rig *rig, uint32_t quirks)
+static void check_exclusive_owner(struct rig *rig, uint32_t quirks)
 {
 	struct cluster cluster;
 
 	start(&cluster, rig, quirks);
-	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(keys(&cluster, A), 2);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
-	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
-	assert_int_equal(ask(&cluster, B, reserve), CONFLICT);
-	assert_int_equal(ask(&cluster, B, release), SCSI_GOOD); /* no effect */
-	assert_int_equal(ask(&cluster, B, ready), BY_UNIT);
+	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, B, reserve), CONFLICT);
+	assert_int_equal(run_command(&cluster, B, release), SCSI_GOOD); /* no effect */
+	assert_int_equal(run_command(&cluster, B, ready), PASSED);
 	assert_int_equal(keys(&cluster, B), 0);
 	assert_int_equal(write_blocks(rig, A, 10), 10);
-	assert_int_equal(ask(&cluster, A, release), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, release), SCSI_GOOD);
 	assert_int_equal(keys(&cluster, A), 0);
-	assert_int_equal(ask(&cluster, B, reserve), SCSI_GOOD);
-	assert_int_equal(ask(&cluster, A, reserve), CONFLICT);
-	assert_int_equal(ask(&cluster, B, release), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, B, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
+	assert_int_equal(run_command(&cluster, B, release), SCSI_GOOD);
 	assert_int_equal(rig->unit.registration_count, 0);
 	assert_int_equal(rig->unit.type, SCSI_PR_TYPE_NONE);
 }
 
-static void a_unit_has_one_owner(void **state)
+static void only_one_node_can_reserve(void **state)
 {
-	check_turns(*state, 0);
-	check_turns(*state, SIM_TGT);
-	check_turns(*state, SIM_LIO);
+	check_exclusive_owner(*state, 0);
+	check_exclusive_owner(*state, SIM_TGT);
+	check_exclusive_owner(*state, SIM_LIO);
 }
 
 /* ---- concurrent commands ---- */
 
-static void the_slower_one_leaves_before_its_answer(void **state)
+static void losing_node_unregisters_before_conflict_response(void **state)
 {
 	struct cluster cluster;
 
@@ -156,18 +156,18 @@ static void the_slower_one_leaves_before_its_answer(void **state)
 		}
 		assert_int_equal(keys(&cluster, slower), 2);
 		step(&cluster, faster);
-		assert_int_equal(answer_of(&cluster, faster), SCSI_GOOD);
+		assert_int_equal(response_of(&cluster, faster), SCSI_GOOD);
 		step(&cluster, slower);
-		assert_int_equal(cluster.action[slower], DSM_SCSI2_ORDER);
-		assert_int_equal(cluster.above[slower].phase, DSM_SCSI2_LEAVING);
+		assert_int_equal(cluster.action[slower], DSM_SCSI2_REQUEST);
+		assert_int_equal(cluster.emulation[slower].phase, DSM_SCSI2_LEAVING);
 		step(&cluster, slower);
 		assert_int_equal(keys(&cluster, slower), 0);
-		assert_int_equal(answer_of(&cluster, slower), CONFLICT);
+		assert_int_equal(response_of(&cluster, slower), CONFLICT);
 		assert_int_equal(keys(&cluster, faster), 2);
 	}
 }
 
-static void of_two_at_once_one_wins(void **state)
+static void concurrent_reserves_have_one_winner(void **state)
 {
 	struct rig *rig = *state;
 	struct cluster cluster;
@@ -176,25 +176,25 @@ static void of_two_at_once_one_wins(void **state)
 	start(&cluster, rig, 0);
 	begin(&cluster, A, reserve);
 	begin(&cluster, B, reserve);
-	while (cluster.action[A] == DSM_SCSI2_ORDER || cluster.action[B] == DSM_SCSI2_ORDER) {
+	while (cluster.action[A] == DSM_SCSI2_REQUEST || cluster.action[B] == DSM_SCSI2_REQUEST) {
 		for (enum node node = A; node <= B; node++) {
-			if (cluster.action[node] != DSM_SCSI2_ORDER)
+			if (cluster.action[node] != DSM_SCSI2_REQUEST)
 				continue;
 			if (rig->nodes[node].done)
-				end_order(&cluster, node, rig->nodes[node].result);
-			if (cluster.action[node] == DSM_SCSI2_ORDER)
-				rig_order(rig, node, &cluster.above[node].order);
+				complete_request(&cluster, node, rig->nodes[node].result);
+			if (cluster.action[node] == DSM_SCSI2_REQUEST)
+				rig_request(rig, node, &cluster.emulation[node].order);
 		}
 		pass(rig, 1);
 	}
-	answers[A] = answer_of(&cluster, A);
-	answers[B] = answer_of(&cluster, B);
+	answers[A] = response_of(&cluster, A);
+	answers[B] = response_of(&cluster, B);
 	assert_true((answers[A] == SCSI_GOOD && answers[B] == CONFLICT) ||
 		    (answers[B] == SCSI_GOOD && answers[A] == CONFLICT));
 	assert_int_equal(rig->unit.registration_count, 2);
 }
 
-static void a_second_command_finds_it_busy(void **state)
+static void second_command_during_reserve_returns_busy(void **state)
 {
 	struct cluster cluster;
 	struct dsm_reservation_view view;
@@ -202,8 +202,8 @@ static void a_second_command_finds_it_busy(void **state)
 	start(&cluster, *state, 0);
 	begin(&cluster, A, reserve);
 	view = view_of(&cluster, A);
-	assert_int_equal(dsm_scsi2_command(&cluster.above[A], release, &view), DSM_SCSI2_BUSY);
-	assert_int_equal(dsm_scsi2_reset(&cluster.above[A]), DSM_SCSI2_BUSY);
+	assert_int_equal(dsm_scsi2_command(&cluster.emulation[A], release, &view), DSM_SCSI2_BUSY);
+	assert_int_equal(dsm_scsi2_reset(&cluster.emulation[A]), DSM_SCSI2_BUSY);
 	assert_int_equal(finish(&cluster, A), SCSI_GOOD);
 }
 
@@ -214,23 +214,23 @@ static void check_reset(struct rig *rig, uint32_t quirks)
 	struct cluster cluster;
 
 	start(&cluster, rig, quirks);
-	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(reset(&cluster, B), SCSI_GOOD);
 	assert_int_equal(rig->unit.registration_count, 0);
 	assert_int_equal(rig->unit.type, SCSI_PR_TYPE_NONE);
-	assert_int_equal(ask(&cluster, B, inquiry), BY_UNIT);
-	assert_int_equal(ask(&cluster, B, ready), RESET_OCCURRED);
-	assert_int_equal(ask(&cluster, B, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, B, inquiry), PASSED);
+	assert_int_equal(run_command(&cluster, B, ready), RESET_OCCURRED);
+	assert_int_equal(run_command(&cluster, B, reserve), SCSI_GOOD);
 	pass(rig, 10000);
 	assert_int_equal(write_blocks(rig, A, 5), 0);
-	assert_int_equal(ask(&cluster, A, reserve), RESET_OCCURRED);
-	assert_int_equal(ask(&cluster, A, reserve), CONFLICT);
-	assert_int_equal(ask(&cluster, B, release), SCSI_GOOD);
-	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), RESET_OCCURRED);
+	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
+	assert_int_equal(run_command(&cluster, B, release), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	assert_int_equal(write_blocks(rig, A, 5), 5);
 }
 
-static void a_reset_takes_the_unit_from_its_owner(void **state)
+static void reset_breaks_reservation_of_other_node(void **state)
 {
 	check_reset(*state, 0);
 	check_reset(*state, SIM_TGT);
@@ -239,7 +239,7 @@ static void a_reset_takes_the_unit_from_its_owner(void **state)
 
 /* ---- unsupported commands and special cases ---- */
 
-static void check_refusals(void **state)
+static void unsupported_commands_change_no_keys(void **state)
 {
 	static const struct {
 		uint8_t cdb[10];
@@ -254,68 +254,68 @@ static void check_refusals(void **state)
 		{ { 0x57 }, SCSI_GOOD },
 		{ { 0x5e }, CONFLICT },
 		{ { 0x5f, 0x06 }, CONFLICT },
-		{ { SCSI_READ_10 }, BY_UNIT },
+		{ { SCSI_READ_10 }, PASSED },
 	};
 	struct cluster cluster;
 
 	start(&cluster, *state, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		assert_int_equal(ask(&cluster, A, rows[i].cdb), rows[i].answer);
+		assert_int_equal(run_command(&cluster, A, rows[i].cdb), rows[i].answer);
 	assert_int_equal(cluster.rig->nodes[A].changes, 0);
 }
 
-static void a_release_waits_until_the_owner_is_known(void **state)
+static void release_is_busy_until_holder_is_known(void **state)
 {
 	struct rig *rig = *state;
 	struct cluster cluster;
 
 	start(&cluster, rig, SIM_LIO);
-	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 	rig_crash(rig, A, false);
 	rig_restart(rig, A, "");
-	cluster.above[A] = (struct dsm_scsi2){ 0 };
-	assert_int_equal(ask(&cluster, A, release), SCSI_BUSY);
+	cluster.emulation[A] = (struct dsm_scsi2){ 0 };
+	assert_int_equal(run_command(&cluster, A, release), SCSI_BUSY);
 	bring_up(rig, A);
 	pass(rig, SETTLE_MS);
-	assert_int_equal(ask(&cluster, A, release), SCSI_GOOD);
-	assert_int_equal(ask(&cluster, B, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, release), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, B, reserve), SCSI_GOOD);
 }
 
-static void a_stranger_keeps_it(void **state)
+static void real_scsi2_reservation_causes_conflict(void **state)
 {
 	struct rig *rig = *state;
 	struct cluster cluster;
 	uint32_t login;
 
 	start(&cluster, rig, 0);
-	login = stranger(rig);
-	assert_int_equal(sim_unit_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }), 0);
-	assert_int_equal(ask(&cluster, A, reserve), CONFLICT);
-	sim_unit_logout(&rig->unit, login);
+	login = login_other_initiator(rig);
+	assert_int_equal(sim_lun_try(&rig->unit, login, &(struct sim_command){ .cdb = reserve }), 0);
+	assert_int_equal(run_command(&cluster, A, reserve), CONFLICT);
+	sim_lun_logout(&rig->unit, login);
 	pass(rig, 10000);
-	assert_int_equal(ask(&cluster, A, reserve), SCSI_GOOD);
+	assert_int_equal(run_command(&cluster, A, reserve), SCSI_GOOD);
 }
 
-static void a_unit_without_reservations_says_so(void **state)
+static void lun_without_reservations_returns_invalid_opcode(void **state)
 {
 	struct cluster cluster;
 
 	start(&cluster, *state, SIM_NO_RESERVATIONS);
-	assert_int_equal(ask(&cluster, A, reserve), 0x052000);
+	assert_int_equal(run_command(&cluster, A, reserve), 0x052000);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		scenario(a_unit_has_one_owner),
-		scenario(the_slower_one_leaves_before_its_answer),
-		scenario(of_two_at_once_one_wins),
-		scenario(a_second_command_finds_it_busy),
-		scenario(a_reset_takes_the_unit_from_its_owner),
-		scenario(check_refusals),
-		scenario(a_release_waits_until_the_owner_is_known),
-		scenario(a_stranger_keeps_it),
-		scenario(a_unit_without_reservations_says_so),
+		scenario(only_one_node_can_reserve),
+		scenario(losing_node_unregisters_before_conflict_response),
+		scenario(concurrent_reserves_have_one_winner),
+		scenario(second_command_during_reserve_returns_busy),
+		scenario(reset_breaks_reservation_of_other_node),
+		scenario(unsupported_commands_change_no_keys),
+		scenario(release_is_busy_until_holder_is_known),
+		scenario(real_scsi2_reservation_causes_conflict),
+		scenario(lun_without_reservations_returns_invalid_opcode),
 	};
 
 	return cmocka_run_group_tests_name("scsi-2 reservations", tests, NULL, NULL);

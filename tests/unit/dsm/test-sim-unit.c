@@ -26,7 +26,7 @@ enum keys { KA = 0xa, KA2 = 0xa2, KB = 0xb, KC = 0xc };
 /* Expected result of a step. Other values are sense key, ASC and ASCQ. */
 #define GOOD 0
 #define CONFLICT SIM_CONFLICT
-#define FOREVER SIM_NO_ANSWER
+#define NO_RESPONSE SIM_NO_RESPONSE
 
 enum operation {
 	END,
@@ -39,7 +39,7 @@ enum operation {
 	PREEMPT_ABORT,
 	READ,
 	WRITE,
-	LAND,     /* GOOD if an accepted write reaches the medium */
+	COMMIT,     /* GOOD if an accepted write reaches the medium */
 	READY,    /* TEST UNIT READY */
 	RELOGIN,
 	RESET,    /* LOGICAL UNIT RESET */
@@ -51,7 +51,7 @@ struct step {
 	enum nexus nexus;
 	uint8_t type;
 	uint64_t key, service_key;
-	uint32_t ends;
+	uint32_t expected;
 };
 
 struct row {
@@ -208,11 +208,11 @@ static const struct row rows[] = {
 	{ "a preempt leaves accepted writes alone", 0,
 	  { { REGISTER, A1, 0, 0, KA, GOOD }, { REGISTER, B1, 0, 0, KB, GOOD },
 	    { RESERVE, B1, 7, KB, 0, GOOD }, { WRITE, A1, 0, 0, 0, GOOD },
-	    { PREEMPT, B1, 7, KB, KA, GOOD }, { LAND, A1, 0, 0, 0, GOOD } }, 3, 7, 0, { KB } },
+	    { PREEMPT, B1, 7, KB, KA, GOOD }, { COMMIT, A1, 0, 0, 0, GOOD } }, 3, 7, 0, { KB } },
 	{ "a preempt and abort does not", 0,
 	  { { REGISTER, A1, 0, 0, KA, GOOD }, { REGISTER, B1, 0, 0, KB, GOOD },
 	    { RESERVE, B1, 7, KB, 0, GOOD }, { WRITE, A1, 0, 0, 0, GOOD },
-	    { PREEMPT_ABORT, B1, 7, KB, KA, GOOD }, { LAND, A1, 0, 0, 0, FOREVER } },
+	    { PREEMPT_ABORT, B1, 7, KB, KA, GOOD }, { COMMIT, A1, 0, 0, 0, NO_RESPONSE } },
 	  3, 7, 0, { KB } },
 
 	/* Sessions, resets, power */
@@ -222,11 +222,11 @@ static const struct row rows[] = {
 	    { WRITE, A1, 0, 0, 0, GOOD } }, 1, 1, KA, { KA } },
 	{ "a new login ends the writes of the old one", 0,
 	  { { WRITE, A1, 0, 0, 0, GOOD }, { RELOGIN, A1, 0, 0, 0, GOOD },
-	    { LAND, A1, 0, 0, 0, FOREVER } }, 0, 0, 0, { 0 } },
+	    { COMMIT, A1, 0, 0, 0, NO_RESPONSE } }, 0, 0, 0, { 0 } },
 	{ "keys and reservation outlive a reset, writes do not", 0,
 	  { { REGISTER, A1, 0, 0, KA, GOOD }, { RESERVE, A1, 5, KA, 0, GOOD },
 	    { WRITE, A1, 0, 0, 0, GOOD }, { RESET, B1, 0, 0, 0, GOOD },
-	    { LAND, A1, 0, 0, 0, FOREVER }, { READY, A1, 0, 0, 0, 0x62903 },
+	    { COMMIT, A1, 0, 0, 0, NO_RESPONSE }, { READY, A1, 0, 0, 0, 0x62903 },
 	    { READY, B1, 0, 0, 0, 0x62903 } }, 1, 5, KA, { KA } },
 	{ "without power all is forgotten", 0,
 	  { { REGISTER, A1, 0, 0, KA, GOOD }, { RESERVE, A1, 5, KA, 0, GOOD },
@@ -280,23 +280,23 @@ static const struct row rows[] = {
 	  { { REGISTER, A1, 0, 0, KA, 0x52000 } }, 0, 0, 0, { 0 } },
 };
 
-static uint32_t execute(struct sim_unit *unit, uint32_t login, const uint8_t *cdb)
+static uint32_t execute(struct sim_lun *lun, uint32_t login, const uint8_t *cdb)
 {
-	return sim_unit_try(unit, login, &(struct sim_command){ .cdb = cdb });
+	return sim_lun_try(lun, login, &(struct sim_command){ .cdb = cdb });
 }
 
-static void log_in(struct sim_unit *unit, uint32_t logins[NEXUSES], bool drain)
+static void log_in(struct sim_lun *lun, uint32_t logins[NEXUSES], bool drain)
 {
 	const uint8_t ready[SCSI_CDB_SIZE] = { SCSI_TEST_UNIT_READY };
 
 	for (size_t i = 0; i < NEXUSES; i++) {
-		logins[i] = sim_unit_login(unit, &ports[i]);
-		while (drain && execute(unit, logins[i], ready) != GOOD)
+		logins[i] = sim_lun_login(lun, &ports[i]);
+		while (drain && execute(lun, logins[i], ready) != GOOD)
 			;
 	}
 }
 
-static uint32_t do_reserve_out(struct sim_unit *unit, uint32_t login, const struct step *step)
+static uint32_t do_reserve_out(struct sim_lun *lun, uint32_t login, const struct step *step)
 {
 	static const enum scsi_pr_out actions[] = {
 		[REGISTER] = SCSI_PR_REGISTER,
@@ -308,11 +308,11 @@ static uint32_t do_reserve_out(struct sim_unit *unit, uint32_t login, const stru
 		[PREEMPT_ABORT] = SCSI_PR_PREEMPT_AND_ABORT,
 	};
 
-	return sim_unit_change(unit, login, actions[step->operation],
+	return sim_lun_pr_out(lun, login, actions[step->operation],
 			       (enum scsi_pr_type)step->type, step->key, step->service_key);
 }
 
-static uint32_t do_step(struct sim_unit *unit, uint32_t logins[NEXUSES], const struct step *step)
+static uint32_t do_step(struct sim_lun *lun, uint32_t logins[NEXUSES], const struct step *step)
 {
 	const uint32_t login = logins[step->nexus];
 	uint8_t cdb[SCSI_CDB_SIZE];
@@ -320,37 +320,37 @@ static uint32_t do_step(struct sim_unit *unit, uint32_t logins[NEXUSES], const s
 	switch (step->operation) {
 	case READ:
 		scsi_cdb_read_16(cdb, 0, 1, false);
-		return execute(unit, login, cdb);
+		return execute(lun, login, cdb);
 	case WRITE:
 		scsi_cdb_write_16(cdb, 0, 1, false);
-		return execute(unit, login, cdb);
+		return execute(lun, login, cdb);
 	case READY:
 		scsi_cdb_test_unit_ready(cdb);
-		return execute(unit, login, cdb);
-	case LAND:
-		return sim_unit_land(unit, login) ? GOOD : FOREVER;
+		return execute(lun, login, cdb);
+	case COMMIT:
+		return sim_lun_commit_write(lun, login) ? GOOD : NO_RESPONSE;
 	case RESET:
-		return sim_unit_reset(unit, login) ? GOOD : FOREVER;
+		return sim_lun_reset(lun, login) ? GOOD : NO_RESPONSE;
 	case RELOGIN:
-		logins[step->nexus] = sim_unit_login(unit, &ports[step->nexus]);
+		logins[step->nexus] = sim_lun_login(lun, &ports[step->nexus]);
 		return GOOD;
 	case POWER:
-		sim_unit_power_cycle(unit);
-		log_in(unit, logins, false);
+		sim_lun_power_cycle(lun);
+		log_in(lun, logins, false);
 		return GOOD;
 	default:
-		return do_reserve_out(unit, login, step);
+		return do_reserve_out(lun, login, step);
 	}
 }
 
-static void check_reservation(struct sim_unit *unit, const struct row *row)
+static void check_reservation(struct sim_lun *lun, const struct row *row)
 {
 	uint64_t holder = 0;
 
-	assert_int_equal(unit->type, row->type);
-	for (size_t i = 0; i < unit->registration_count; i++) {
-		if (unit->registrations[i].holder)
-			holder = unit->registrations[i].key;
+	assert_int_equal(lun->type, row->type);
+	for (size_t i = 0; i < lun->registration_count; i++) {
+		if (lun->registrations[i].holder)
+			holder = lun->registrations[i].key;
 	}
 	assert_int_equal(holder, row->holder);
 }
@@ -359,22 +359,22 @@ static void check_row(void **state)
 {
 	const struct row *row = *state;
 	uint32_t logins[NEXUSES];
-	struct sim_unit unit;
+	struct sim_lun lun;
 	size_t count = 0;
 
-	sim_unit_init(&unit, row->quirks);
-	log_in(&unit, logins, true);
+	sim_lun_init(&lun, row->quirks);
+	log_in(&lun, logins, true);
 	for (const struct step *step = row->steps; step->operation != END; step++)
-		assert_int_equal(do_step(&unit, logins, step), step->ends);
-	assert_int_equal(unit.generation, row->generation);
+		assert_int_equal(do_step(&lun, logins, step), step->expected);
+	assert_int_equal(lun.generation, row->generation);
 	for (; count < ARRAY_SIZE(row->keys) && row->keys[count] != 0; count++)
-		assert_int_equal(unit.registrations[count].key, row->keys[count]);
-	assert_int_equal(unit.registration_count, count);
-	check_reservation(&unit, row);
+		assert_int_equal(lun.registrations[count].key, row->keys[count]);
+	assert_int_equal(lun.registration_count, count);
+	check_reservation(&lun, row);
 }
 
 /* "SPC commands that are allowed in the presence of various reservations", and SBC-3's. */
-static void check_access(void **state)
+static void access_depends_on_reservation_type(void **state)
 {
 	static const struct {
 		uint8_t type;
@@ -403,30 +403,30 @@ static void check_access(void **state)
 			{ READY, C1, 0, 0, 0, GOOD },
 		};
 		uint32_t logins[NEXUSES];
-		struct sim_unit unit;
+		struct sim_lun lun;
 
-		sim_unit_init(&unit, 0);
-		log_in(&unit, logins, true);
+		sim_lun_init(&lun, 0);
+		log_in(&lun, logins, true);
 		for (size_t k = 0; k < ARRAY_SIZE(steps); k++)
-			assert_int_equal(do_step(&unit, logins, &steps[k]), steps[k].ends);
+			assert_int_equal(do_step(&lun, logins, &steps[k]), steps[k].expected);
 	}
 }
 
-static size_t read_in(struct sim_unit *unit, uint32_t login, enum scsi_pr_in action,
+static size_t read_in(struct sim_lun *lun, uint32_t login, enum scsi_pr_in action,
 		      uint8_t *data, uint16_t size)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	const struct sim_command command = { .cdb = cdb, .data_in = data };
-	struct sim_answer answer;
+	struct sim_response answer;
 
 	scsi_cdb_pr_in(cdb, action, size);
-	assert_true(sim_unit_execute(unit, login, &command, &answer));
+	assert_true(sim_lun_execute(lun, login, &command, &answer));
 	assert_int_equal(answer.status, SCSI_GOOD);
 	return answer.data_length;
 }
 
 /* The decoders for real LUNs must be able to parse the simulated responses. */
-static void check_answers(void **state)
+static void pr_in_responses_are_decodable(void **state)
 {
 	const struct step steps[] = {
 		{ REGISTER, A1, 0, 0, KA, GOOD },
@@ -438,36 +438,36 @@ static void check_answers(void **state)
 	struct scsi_pr_registration registration;
 	struct scsi_pr_keys keys;
 	uint32_t logins[NEXUSES];
-	struct sim_unit unit;
+	struct sim_lun lun;
 	uint8_t data[512];
 	size_t offset = 0;
 	size_t length;
 
-	sim_unit_init(&unit, 0);
-	log_in(&unit, logins, true);
+	sim_lun_init(&lun, 0);
+	log_in(&lun, logins, true);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
-		assert_int_equal(do_step(&unit, logins, &steps[i]), GOOD);
+		assert_int_equal(do_step(&lun, logins, &steps[i]), GOOD);
 
-	length = read_in(&unit, logins[B1], SCSI_PR_READ_KEYS, data, sizeof(data));
+	length = read_in(&lun, logins[B1], SCSI_PR_READ_KEYS, data, sizeof(data));
 	assert_int_equal(scsi_pr_keys_decode(data, length, &keys), 0);
 	assert_int_equal(keys.count, 2);
 	assert_int_equal(keys.generation, 2);
 	assert_int_equal(scsi_pr_key_at(data, 1), KA);
-	unit.crowd = 2000;
-	length = read_in(&unit, logins[B1], SCSI_PR_READ_KEYS, data, sizeof(data));
+	lun.crowd = 2000;
+	length = read_in(&lun, logins[B1], SCSI_PR_READ_KEYS, data, sizeof(data));
 	assert_int_equal(scsi_pr_keys_decode(data, length, &keys), 0);
 	assert_int_equal(keys.total, 2002);
 	assert_int_equal(keys.count, (sizeof(data) - 8) / 8);
 
-	length = read_in(&unit, logins[B1], SCSI_PR_READ_RESERVATION, data, sizeof(data));
+	length = read_in(&lun, logins[B1], SCSI_PR_READ_RESERVATION, data, sizeof(data));
 	assert_int_equal(scsi_pr_reservation_decode(data, length, &reservation), 0);
 	assert_int_equal(reservation.type, 5);
 	assert_int_equal(reservation.key, KA);
-	length = read_in(&unit, logins[B1], SCSI_PR_REPORT_CAPABILITIES, data, sizeof(data));
+	length = read_in(&lun, logins[B1], SCSI_PR_REPORT_CAPABILITIES, data, sizeof(data));
 	assert_int_equal(scsi_pr_capabilities_decode(data, length, &capabilities), 0);
 	assert_int_equal(capabilities.types, 0x1ea);
 
-	length = read_in(&unit, logins[B1], SCSI_PR_READ_FULL_STATUS, data, sizeof(data));
+	length = read_in(&lun, logins[B1], SCSI_PR_READ_FULL_STATUS, data, sizeof(data));
 	assert_int_equal(scsi_pr_status_next(data, length, &offset, &registration), 1);
 	assert_string_equal(registration.initiator, "iqn.a");
 	assert_int_equal(registration.relative_port, 1);
@@ -479,7 +479,7 @@ static void check_answers(void **state)
 }
 
 /* A SCSI-2 reservation blocks persistent reservation commands, even for its holder. */
-static void check_scsi2(void **state)
+static void scsi2_reservation_blocks_pr_commands(void **state)
 {
 	const struct step steps[] = {
 		{ REGISTER, A1, 0, 0, KA, CONFLICT },
@@ -492,24 +492,24 @@ static void check_scsi2(void **state)
 	};
 	const uint8_t reserve[SCSI_CDB_SIZE] = { 0x16 };
 	uint32_t logins[NEXUSES];
-	struct sim_unit unit;
+	struct sim_lun lun;
 
-	sim_unit_init(&unit, 0);
-	log_in(&unit, logins, true);
-	assert_int_equal(execute(&unit, logins[A1], reserve), GOOD);
-	assert_int_equal(execute(&unit, logins[B1], reserve), CONFLICT);
+	sim_lun_init(&lun, 0);
+	log_in(&lun, logins, true);
+	assert_int_equal(execute(&lun, logins[A1], reserve), GOOD);
+	assert_int_equal(execute(&lun, logins[B1], reserve), CONFLICT);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
-		assert_int_equal(do_step(&unit, logins, &steps[i]), steps[i].ends);
-	assert_int_equal(execute(&unit, logins[A1], reserve), 0x62903);
-	assert_int_equal(execute(&unit, logins[A1], reserve), CONFLICT);
+		assert_int_equal(do_step(&lun, logins, &steps[i]), steps[i].expected);
+	assert_int_equal(execute(&lun, logins[A1], reserve), 0x62903);
+	assert_int_equal(execute(&lun, logins[A1], reserve), CONFLICT);
 }
 
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 3] = {
-		cmocka_unit_test(check_access),
-		cmocka_unit_test(check_answers),
-		cmocka_unit_test(check_scsi2),
+		cmocka_unit_test(access_depends_on_reservation_type),
+		cmocka_unit_test(pr_in_responses_are_decodable),
+		cmocka_unit_test(scsi2_reservation_blocks_pr_commands),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -21,7 +21,7 @@
 #define GROUPS 3
 #define NODES 3
 #define DAY_MS (24 * 3600 * 1000)
-#define SICK_MS 1000
+#define FAIL_AFTER_MS 1000
 #define EPOCH_MS 1000000 /* a real clock does not start at 0 */
 
 /*
@@ -38,10 +38,10 @@ struct change {
 	uint32_t at_ms;
 	const char *nodes[NODES];
 	const char *unit;
-	const char *answers;
+	const char *responses;
 	const char *order; /* manual request on node a: the group's digit */
 	/* digits of groups whose paths fail after being active for FAIL_AFTER_MS */
-	const char *sick;
+	const char *faulty;
 	bool hold, release;
 	bool restart; /* restart node b */
 };
@@ -52,7 +52,7 @@ struct row {
 	const char *commands;
 	const char *yields; /* the nodes that have yielded at the end */
 	/* manual request results: s switched, f failed, u unneeded, g abandoned */
-	const char *ends;
+	const char *results;
 	int preferred;      /* group with the PREF bit, plus 1; 0: none */
 	uint32_t until_ms;  /* duration; 0: one day */
 	bool implicit, manual, no_failback, awaited;
@@ -120,7 +120,7 @@ static const struct row rows[] = {
 	{ .name = "failback to the administrator's", { START("wr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "wr-" }) },
 	  "3000:a>1 19000:a>0" },
 	{ .name = "failback of a failover that was lost with its connection",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }, .answers = "z"), AT(4000, { "-r-" }), AT(9000, { "rr-" }) },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }, .responses = "z"), AT(4000, { "-r-" }), AT(9000, { "rr-" }) },
 	  "3000:a>1 19000:a>0", PREF(0) },
 	{ .name = "none where no group is preferred",
 	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }) }, "3000:a>1" },
@@ -138,7 +138,7 @@ static const struct row rows[] = {
 	  { START("rrr", "oss"), AT(1000, { "-rr" }), AT(8000, .unit = "sso"), AT(9000, { "rrr" }) },
 	  "3000:a>1", PREF(0) },
 	{ .name = "a failback that is refused is given up",
-	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }, .answers = "rrrr") },
+	  { START("rr-", "oss"), AT(1000, { "-r-" }), AT(9000, { "rr-" }, .responses = "rrrr") },
 	  "3000:a>1 19000:a>0 21000:a>0 25000:a>0", PREF(0) },
 
 	{ .name = "one node has no path to the preferred group: the other follows",
@@ -171,40 +171,40 @@ static const struct row rows[] = {
 	  "3000:a>1 12000:a>0 22000:a>1 32000:a>0 42000:a>1" },
 
 	{ .name = "a unit that fails wherever it is active: pauses grow to a limit",
-	  { AT(0, { "rr-" }, "oss", .sick = "01") },
+	  { AT(0, { "rr-" }, "oss", .faulty = "01") },
 	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 133000:a>0 261000:a>1 "
 	  "517000:a>0 817000:a>1 1117000:a>0", .until_ms = 1200000 },
 	{ .name = "when it has worked for a minute, that is forgotten",
-	  { AT(0, { "rr-" }, "oss", .sick = "01"), AT(69500, .sick = ""), AT(128000, .sick = "01") },
+	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(69500, .faulty = ""), AT(128000, .faulty = "01") },
 	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 131000:a>0 134000:a>1",
 	  .until_ms = 135000 },
 	{ .name = "not sooner",
-	  { AT(0, { "rr-" }, "oss", .sick = "01"), AT(69500, .sick = ""), AT(127999, .sick = "01") },
+	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(69500, .faulty = ""), AT(127999, .faulty = "01") },
 	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 69000:a>1 133000:a>0", .until_ms = 200000 },
 	{ .name = "an order does not wait for such a pause, and ends it",
-	  { AT(0, { "rr-" }, "oss", .sick = "01"), AT(40000, .order = "1") },
-	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 40000:a>1 43000:a>0", .ends = "s",
+	  { AT(0, { "rr-" }, "oss", .faulty = "01"), AT(40000, .order = "1") },
+	  "3000:a>1 6000:a>0 9000:a>1 13000:a>0 21000:a>1 37000:a>0 40000:a>1 43000:a>0", .results = "s",
 	  .until_ms = 44000 },
 	{ .name = "it fails in the preferred group only: failbacks get rare, and are undone as fast as ever",
-	  { AT(0, { "rr-" }, "oss", .sick = "0") },
+	  { AT(0, { "rr-" }, "oss", .faulty = "0") },
 	  "3000:a>1 13000:a>0 16000:a>1 26000:a>0 29000:a>1 49000:a>0 52000:a>1 92000:a>0 95000:a>1 "
 	  "175000:a>0 178000:a>1", PREF(0), .until_ms = 300000 },
 
 	{ .name = "an order, which no failback undoes", { START("rr-", "ons"), AT(500, .order = "1") }, "500:a>1",
-	  .ends = "s", PREF(0) },
+	  .results = "s", PREF(0) },
 	{ .name = "an order where nothing is automatic", { START("-r-", "oss"), AT(500, .order = "1") }, "500:a>1",
-	  .ends = "s", .manual = true },
-	{ .name = "an order for what is so", { START("rr-", "oss"), AT(500, .order = "0") }, "", .ends = "u" },
-	{ .name = "an order is tried once", { START("rr-", "oss"), AT(500, .order = "1", .answers = "r") },
-	  "500:a>1", .ends = "f" },
+	  .results = "s", .manual = true },
+	{ .name = "an order for what is so", { START("rr-", "oss"), AT(500, .order = "0") }, "", .results = "u" },
+	{ .name = "an order is tried once", { START("rr-", "oss"), AT(500, .order = "1", .responses = "r") },
+	  "500:a>1", .results = "f" },
 	{ .name = "an order that is lost with its connection is done when the unit says so",
-	  { START("rr-", "oss"), AT(500, .order = "1", .answers = "z"), AT(15000, { "r--" }) }, "500:a>1",
-	  .ends = "s", .manual = true },
-	{ .name = "and fails when nobody can be asked", { START("rr-", "oss"), AT(500, .order = "1", .answers = "z") },
-	  "500:a>1", .ends = "f", .until_ms = 15501 },
-	{ .name = "an order without a path", { START("rc-", "oss"), AT(500, .order = "1") }, "", .ends = "g" },
+	  { START("rr-", "oss"), AT(500, .order = "1", .responses = "z"), AT(15000, { "r--" }) }, "500:a>1",
+	  .results = "s", .manual = true },
+	{ .name = "and fails when nobody can be asked", { START("rr-", "oss"), AT(500, .order = "1", .responses = "z") },
+	  "500:a>1", .results = "f", .until_ms = 15501 },
+	{ .name = "an order without a path", { START("rc-", "oss"), AT(500, .order = "1") }, "", .results = "g" },
 	{ .name = "an order waits for lost writes, but not for ever",
-	  { START("rr-", "oss"), AT(500, .order = "1", .hold = true) }, "", .ends = "g" },
+	  { START("rr-", "oss"), AT(500, .order = "1", .hold = true) }, "", .results = "g" },
 };
 
 struct node {
@@ -219,15 +219,15 @@ struct world {
 	uint64_t now_ms;
 	struct node nodes[NODES];
 	char unit[GROUPS];
-	const char *answers;
+	const char *responses;
 	bool held;
-	const char *sick;
-	uint64_t sick_ms; /* when the faulty group's paths fail */
+	const char *faulty;
+	uint64_t fail_at_ms; /* when the faulty group's paths fail */
 	uint64_t late_ms; /* end of the current transition; 0: none */
 	uint16_t late_group;
 	uint64_t last_ms; /* time of the last command */
 	char commands[400];
-	char ends[8];
+	char results[8];
 };
 
 static enum dsm_alua_state state_of(char letter)
@@ -239,19 +239,19 @@ static enum dsm_alua_state state_of(char letter)
 			       : DSM_ALUA_TRANSITIONING;
 }
 
-static void learn(const struct world *world, struct node *node)
+static void read_alua_states(const struct world *world, struct node *node)
 {
 	memcpy(node->known, world->unit, GROUPS);
 	node->touched = true;
 }
 
 /* Nodes with I/O on an active group are notified of a change. Other nodes must poll. */
-static void tell_users(struct world *world)
+static void notify_active_nodes(struct world *world)
 {
 	for (struct node *node = world->nodes; node < world->nodes + NODES; node++)
 		for (size_t i = 0; node->reach && i < GROUPS; i++)
 			if (strchr("rmw", node->reach[i]) && strchr("on", node->known[i]))
-				learn(world, node);
+				read_alua_states(world, node);
 }
 
 static void move(struct world *world, uint16_t group, char own, char others)
@@ -259,14 +259,14 @@ static void move(struct world *world, uint16_t group, char own, char others)
 	for (size_t i = 0; i < GROUPS; i++)
 		if (world->unit[i] != 'u')
 			world->unit[i] = i == group ? own : others;
-	world->sick_ms = world->now_ms + SICK_MS;
-	tell_users(world);
+	world->fail_at_ms = world->now_ms + FAIL_AFTER_MS;
+	notify_active_nodes(world);
 }
 
-static void carry_out(struct world *world, struct node *node)
+static void execute_stpg(struct world *world, struct node *node)
 {
 	const uint16_t group = node->machine.attempt.group_id;
-	const char answer = world->answers && *world->answers ? *world->answers++ : 'g';
+	const char response = world->responses && *world->responses ? *world->responses++ : 'g';
 	const size_t used = strlen(world->commands);
 
 	assert_int_equal(node->machine.attempt.path_id, group + 1);
@@ -274,45 +274,45 @@ static void carry_out(struct world *world, struct node *node)
 	snprintf(world->commands + used, 24, "%s%u:%c>%u", used ? " " : "",
 		 (uint32_t)(world->now_ms - EPOCH_MS), 'a' + (int)(node - world->nodes), group);
 	world->last_ms = world->now_ms;
-	if (answer == 'z')
+	if (response == 'z')
 		node->reach = "---";
-	if (strchr("gyz", answer))
+	if (strchr("gyz", response))
 		move(world, group, 'o', 's');
-	if (answer == 'l') {
+	if (response == 'l') {
 		move(world, group, 't', 't');
 		world->late_ms = world->now_ms + 50000;
 		world->late_group = group;
 	}
-	dsm_switch_answered(&node->machine,
-			    strchr("gli", answer) ? DSM_SWITCH_ANSWER_GOOD
-			    : answer == 'a'	  ? DSM_SWITCH_ANSWER_ATTENTION
-			    : answer == 'r'	  ? DSM_SWITCH_ANSWER_REFUSED
-						  : DSM_SWITCH_ANSWER_NONE,
+	dsm_switch_completed(&node->machine,
+			    strchr("gli", response) ? DSM_SWITCH_RESULT_GOOD
+			    : response == 'a'	  ? DSM_SWITCH_RESULT_ATTENTION
+			    : response == 'r'	  ? DSM_SWITCH_RESULT_REFUSED
+						  : DSM_SWITCH_RESULT_UNKNOWN,
 			    world->now_ms);
 	node->touched = true;
 }
 
-static void note_end(struct world *world, const struct node *node, uint32_t todo)
+static void record_result(struct world *world, const struct node *node, uint32_t todo)
 {
-	char *end = world->ends + strlen(world->ends);
+	char *end = world->results + strlen(world->results);
 
-	if (todo & (DSM_SWITCH_DO_UNNEEDED | DSM_SWITCH_DO_GIVE_UP))
+	if (todo & (DSM_SWITCH_DO_UNNEEDED | DSM_SWITCH_DO_ABANDON))
 		*end = todo & DSM_SWITCH_DO_UNNEEDED ? 'u' : 'g';
 	if ((todo & (DSM_SWITCH_DO_SWITCHED | DSM_SWITCH_DO_FAILED)) &&
-	    node->machine.attempt.reason == DSM_SWITCH_ORDER)
+	    node->machine.attempt.reason == DSM_SWITCH_MANUAL)
 		*end = todo & DSM_SWITCH_DO_SWITCHED ? 's' : 'f';
 }
 
-static bool is_sick(const struct world *world, uint16_t group)
+static bool is_failing(const struct world *world, uint16_t group)
 {
-	return world->sick && strchr(world->sick, '0' + group) && world->unit[group] == 'o' &&
-	       world->now_ms >= world->sick_ms;
+	return world->faulty && strchr(world->faulty, '0' + group) && world->unit[group] == 'o' &&
+	       world->now_ms >= world->fail_at_ms;
 }
 
 static void step(struct world *world, struct node *node)
 {
 	const struct row *row = world->row;
-	const struct dsm_switch_look look = {
+	const struct dsm_switch_report look = {
 		.active = memchr(node->known, 'o', GROUPS) || memchr(node->known, 'n', GROUPS),
 		.transition = memchr(node->known, 't', GROUPS),
 	};
@@ -336,8 +336,8 @@ static void step(struct world *world, struct node *node)
 			.id = i + 1U,
 			.group_id = i,
 			.state = state_of(node->known[i]),
-			.reach = node->reach[i] == '-' || is_sick(world, i) ? DSM_SWITCH_AWAY
-				 : node->reach[i] == 'c'		    ? DSM_SWITCH_COMING
+			.reach = node->reach[i] == '-' || is_failing(world, i) ? DSM_SWITCH_UNUSABLE
+				 : node->reach[i] == 'c'		    ? DSM_SWITCH_PENDING
 									    : DSM_SWITCH_READY,
 			.marginal = node->reach[i] == 'm',
 			.wanted = node->reach[i] == 'w',
@@ -345,13 +345,13 @@ static void step(struct world *world, struct node *node)
 		};
 	node->touched = node->looked = false;
 	todo = dsm_switch_step(&node->machine, &view);
-	note_end(world, node, todo);
-	if ((todo & DSM_SWITCH_DO_LOOK) && strcmp(node->reach, "---") != 0) {
-		learn(world, node);
+	record_result(world, node, todo);
+	if ((todo & DSM_SWITCH_DO_REPORT) && strcmp(node->reach, "---") != 0) {
+		read_alua_states(world, node);
 		node->looked = true;
 	}
 	if (todo & DSM_SWITCH_DO_SEND)
-		carry_out(world, node);
+		execute_stpg(world, node);
 }
 
 static void apply(struct world *world, const struct change *change)
@@ -364,19 +364,19 @@ static void apply(struct world *world, const struct change *change)
 		if (!change->nodes[i])
 			continue;
 		world->nodes[i].reach = change->nodes[i];
-		learn(world, &world->nodes[i]);
+		read_alua_states(world, &world->nodes[i]);
 	}
 	world->nodes[1].touched |= change->restart;
-	tell_users(world);
-	if (change->sick) {
-		world->sick = change->sick;
-		world->sick_ms = world->now_ms + SICK_MS;
+	notify_active_nodes(world);
+	if (change->faulty) {
+		world->faulty = change->faulty;
+		world->fail_at_ms = world->now_ms + FAIL_AFTER_MS;
 	}
-	if (change->answers)
-		world->answers = change->answers;
+	if (change->responses)
+		world->responses = change->responses;
 	world->held = change->hold || (world->held && !change->release);
 	if (change->order) {
-		dsm_switch_order(&world->nodes[0].machine, (uint16_t)(*change->order - '0'),
+		dsm_switch_request(&world->nodes[0].machine, (uint16_t)(*change->order - '0'),
 				 world->now_ms);
 		world->nodes[0].touched = true;
 	}
@@ -409,7 +409,7 @@ static uint64_t run_nodes(struct world *world)
 	return next_ms;
 }
 
-static void play(struct world *world)
+static void simulate(struct world *world)
 {
 	const struct row *row = world->row;
 	const uint64_t end_ms = EPOCH_MS + (row->until_ms ? row->until_ms : DAY_MS);
@@ -429,11 +429,11 @@ static void play(struct world *world)
 			world->late_ms = 0;
 			move(world, world->late_group, 'o', 's');
 		}
-		if (world->sick && world->sick_ms == world->now_ms)
+		if (world->faulty && world->fail_at_ms == world->now_ms)
 			world->nodes[0].touched = true;
 		next_ms = run_nodes(world);
-		if (world->sick && world->sick_ms > world->now_ms)
-			next_ms = MIN_OF(next_ms, world->sick_ms);
+		if (world->faulty && world->fail_at_ms > world->now_ms)
+			next_ms = MIN_OF(next_ms, world->fail_at_ms);
 		next_ms = MIN_OF(next_ms, change_ms);
 		world->now_ms = world->late_ms ? MIN_OF(next_ms, world->late_ms) : next_ms;
 	}
@@ -445,7 +445,7 @@ static void check_row(void **state)
 	struct world world = { .row = row };
 	char yields[NODES + 1] = "";
 
-	play(&world);
+	simulate(&world);
 	if (row->commands)
 		assert_string_equal(world.commands, row->commands);
 	else /* any commands are acceptable, but they must stop */
@@ -454,10 +454,10 @@ static void check_row(void **state)
 		if (world.nodes[i].machine.yields)
 			yields[strlen(yields)] = (char)('a' + i);
 	assert_string_equal(yields, row->yields ? row->yields : "");
-	assert_string_equal(world.ends, row->ends ? row->ends : "");
+	assert_string_equal(world.results, row->results ? row->results : "");
 }
 
-static void the_command(void **state)
+static void set_target_port_groups_is_encoded(void **state)
 {
 	uint8_t cdb[SCSI_CDB_SIZE];
 	uint8_t data[SCSI_STPG_BYTES];
@@ -470,7 +470,7 @@ static void the_command(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = { cmocka_unit_test(the_command) };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = { cmocka_unit_test(set_target_port_groups_is_encoded) };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		tests[i + 1].name = rows[i].name;

@@ -34,7 +34,7 @@ struct row {
 #define S DSM_COMMAND_STATE
 #define P DSM_COMMAND_PROBE
 
-#define BELOW(command_, transport_) { .command = (command_), .transport = DSM_TRANSPORT_##transport_ }
+#define TRANSPORT(command_, transport_) { .command = (command_), .transport = DSM_TRANSPORT_##transport_ }
 #define STATUS(command_, status_) { .command = (command_), .status = SCSI_##status_ }
 #define SENSE(command_, key_, asc_, ascq_)                                       \
 	{ .command = (command_), .status = SCSI_CHECK_CONDITION,                \
@@ -55,33 +55,33 @@ struct row {
 #define ATTENTION SAME(5, 0, RETRY_OTHER, EIO)
 #define PREEMPTED DSM_ACTION_PREEMPT_UA, DSM_ACTION_RETRY_OTHER, 5, 0, 0, EIO
 
-#define NOTE DSM_EVENT_ATTENTION
-#define WORN DSM_EVENT_PATH_ERROR
-#define RESET (NOTE | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK)
+#define LOGGED DSM_EVENT_ATTENTION
+#define PATH_ERROR DSM_EVENT_PATH_ERROR
+#define RESET (LOGGED | DSM_EVENT_RESET | DSM_EVENT_PG_REFRESH | DSM_EVENT_RESV_CHECK)
 
 static const struct row rows[] = {
 	/* Transport errors. */
-	{ "no connection", BELOW(R, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
+	{ "no connection", TRANSPORT(R, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
 	{ "no connection, state-changing: never sent, so free to go elsewhere",
-	  BELOW(S, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
-	{ "login refused", BELOW(W, LOGIN_REFUSED), FAIL_PATH(0, EACCES), 0 },
-	{ "target moved", BELOW(R, TARGET_MOVED), FAIL_PATH(0, EIO), 0 },
-	{ "lost, state-changing: read back", BELOW(S, LOST), READ_BACK(EIO), 0 },
-	{ "lost read", BELOW(R, LOST), FAIL_PATH(0, EIO), 0 },
-	{ "lost write", BELOW(W, LOST), FAIL_PATH(0, EIO), 0 },
-	{ "logout, state-changing: read back", BELOW(S, LOGOUT), READ_BACK(EIO), 0 },
-	{ "logout", BELOW(W, LOGOUT), FAIL_PATH(0, EIO), 0 },
-	{ "timeout, state-changing: read back", BELOW(S, TIMEOUT), READ_BACK(ETIMEDOUT), 0 },
-	{ "timeout", BELOW(R, TIMEOUT), FAIL_PATH(0, ETIMEDOUT), 0 },
-	{ "rejected, state-changing: read back", BELOW(S, REJECTED), READ_BACK(EIO), 0 },
-	{ "rejected", BELOW(I, REJECTED), FAIL_PATH(8, EIO), 0 },
-	{ "marginal path", BELOW(W, MARGINAL), OTHER(0, EIO), 0 },
-	{ "path failed by the kernel, state-changing: read back", BELOW(S, PATH_FAILED),
+	  TRANSPORT(S, NO_CONNECTION), FAIL_PATH(0, EIO), 0 },
+	{ "login refused", TRANSPORT(W, LOGIN_REFUSED), FAIL_PATH(0, EACCES), 0 },
+	{ "target moved", TRANSPORT(R, TARGET_MOVED), FAIL_PATH(0, EIO), 0 },
+	{ "lost, state-changing: read back", TRANSPORT(S, LOST), READ_BACK(EIO), 0 },
+	{ "lost read", TRANSPORT(R, LOST), FAIL_PATH(0, EIO), 0 },
+	{ "lost write", TRANSPORT(W, LOST), FAIL_PATH(0, EIO), 0 },
+	{ "logout, state-changing: read back", TRANSPORT(S, LOGOUT), READ_BACK(EIO), 0 },
+	{ "logout", TRANSPORT(W, LOGOUT), FAIL_PATH(0, EIO), 0 },
+	{ "timeout, state-changing: read back", TRANSPORT(S, TIMEOUT), READ_BACK(ETIMEDOUT), 0 },
+	{ "timeout", TRANSPORT(R, TIMEOUT), FAIL_PATH(0, ETIMEDOUT), 0 },
+	{ "rejected, state-changing: read back", TRANSPORT(S, REJECTED), READ_BACK(EIO), 0 },
+	{ "rejected", TRANSPORT(I, REJECTED), FAIL_PATH(8, EIO), 0 },
+	{ "marginal path", TRANSPORT(W, MARGINAL), OTHER(0, EIO), 0 },
+	{ "path failed by the kernel, state-changing: read back", TRANSPORT(S, PATH_FAILED),
 	  READ_BACK(EIO), 0 },
-	{ "path failed by the kernel", BELOW(W, PATH_FAILED), FAIL_PATH(0, EIO), 0 },
-	{ "damaged data, state-changing: read back", BELOW(S, CORRUPT), READ_BACK(EIO), 0 },
-	{ "damaged data", BELOW(R, CORRUPT), SAME(1, 0, RETRY_OTHER, EIO), WORN },
-	{ "no memory here is no path failure", BELOW(R, NO_MEMORY), BUSY, 0 },
+	{ "path failed by the kernel", TRANSPORT(W, PATH_FAILED), FAIL_PATH(0, EIO), 0 },
+	{ "damaged data, state-changing: read back", TRANSPORT(S, CORRUPT), READ_BACK(EIO), 0 },
+	{ "damaged data", TRANSPORT(R, CORRUPT), SAME(1, 0, RETRY_OTHER, EIO), PATH_ERROR },
+	{ "no memory here is no path failure", TRANSPORT(R, NO_MEMORY), BUSY, 0 },
 
 	/* SCSI status. */
 	{ "good", STATUS(W, GOOD), OK, 0 },
@@ -153,10 +153,10 @@ static const struct row rows[] = {
 	{ "4/67/0A", SENSE(S, 4, 0x67, 0x0a), CALLER(EREMOTEIO), DSM_EVENT_PG_REFRESH },
 	{ "4/5D", SENSE(R, 4, 0x5d, 0), CALLER(EREMOTEIO), DSM_EVENT_HEALTH },
 	{ "4/xx, state-changing", SENSE(S, 4, 0x44, 0), READ_BACK(EREMOTEIO), 0 },
-	{ "4/3E/02", SENSE(R, 4, 0x3e, 2), OTHER(3, EREMOTEIO), WORN },
-	{ "4/4B/06", SENSE(R, 4, 0x4b, 6), OTHER(3, EREMOTEIO), WORN },
-	{ "4/44/00", SENSE(R, 4, 0x44, 0), OTHER(1, EREMOTEIO), WORN },
-	{ "4/other", SENSE(W, 4, 0x09, 0), OTHER(1, EREMOTEIO), WORN },
+	{ "4/3E/02", SENSE(R, 4, 0x3e, 2), OTHER(3, EREMOTEIO), PATH_ERROR },
+	{ "4/4B/06", SENSE(R, 4, 0x4b, 6), OTHER(3, EREMOTEIO), PATH_ERROR },
+	{ "4/44/00", SENSE(R, 4, 0x44, 0), OTHER(1, EREMOTEIO), PATH_ERROR },
+	{ "4/other", SENSE(W, 4, 0x09, 0), OTHER(1, EREMOTEIO), PATH_ERROR },
 
 	/* 5 illegal request. */
 	{ "5/10", SENSE(R, 5, 0x10, 1), CALLER(EILSEQ), 0 },
@@ -177,34 +177,34 @@ static const struct row rows[] = {
 	/* 6 unit attention. */
 	{ "6/04/0A", SENSE(R, 6, 4, 0x0a), REFRESH, DSM_EVENT_PG_REFRESH },
 	{ "6/28/00", SENSE(R, 6, 0x28, 0), ATTENTION,
-	  NOTE | DSM_EVENT_IDENT_FIRST | DSM_EVENT_CAPACITY },
+	  LOGGED | DSM_EVENT_IDENT_FIRST | DSM_EVENT_CAPACITY },
 	{ "6/29/00", SENSE(R, 6, 0x29, 0), ATTENTION, RESET },
 	{ "6/29/01", SENSE(R, 6, 0x29, 1), ATTENTION, RESET | DSM_EVENT_IDENT },
 	{ "6/29/02", SENSE(R, 6, 0x29, 2), ATTENTION, RESET },
 	{ "6/29/03", SENSE(R, 6, 0x29, 3), ATTENTION, RESET },
 	{ "6/29/04", SENSE(S, 6, 0x29, 4), ATTENTION, RESET },
 	{ "6/29/07", SENSE(R, 6, 0x29, 7), ATTENTION,
-	  NOTE | DSM_EVENT_NEXUS_LOSS | DSM_EVENT_RESV_CHECK },
-	{ "6/2A/00", SENSE(R, 6, 0x2a, 0), ATTENTION, NOTE | DSM_EVENT_IDENT },
-	{ "6/2A/01", SENSE(R, 6, 0x2a, 1), ATTENTION, NOTE | DSM_EVENT_IDENT },
-	{ "6/2A/02", SENSE(R, 6, 0x2a, 2), ATTENTION, NOTE },
-	{ "6/2A/03", SENSE(W, 6, 0x2a, 3), PREEMPTED, NOTE | DSM_EVENT_RESV_CHECK },
-	{ "6/2A/04", SENSE(W, 6, 0x2a, 4), ATTENTION, NOTE | DSM_EVENT_RESV_CHECK },
-	{ "6/2A/05", SENSE(W, 6, 0x2a, 5), PREEMPTED, NOTE | DSM_EVENT_RESV_CHECK },
-	{ "6/2A/06", SENSE(R, 6, 0x2a, 6), ATTENTION, NOTE | DSM_EVENT_PG_REFRESH },
-	{ "6/2A/07", SENSE(R, 6, 0x2a, 7), OTHER(0, EIO), NOTE | DSM_EVENT_PG_REFRESH },
-	{ "6/2A/09", SENSE(R, 6, 0x2a, 9), ATTENTION, NOTE | DSM_EVENT_CAPACITY },
+	  LOGGED | DSM_EVENT_NEXUS_LOSS | DSM_EVENT_RESV_CHECK },
+	{ "6/2A/00", SENSE(R, 6, 0x2a, 0), ATTENTION, LOGGED | DSM_EVENT_IDENT },
+	{ "6/2A/01", SENSE(R, 6, 0x2a, 1), ATTENTION, LOGGED | DSM_EVENT_IDENT },
+	{ "6/2A/02", SENSE(R, 6, 0x2a, 2), ATTENTION, LOGGED },
+	{ "6/2A/03", SENSE(W, 6, 0x2a, 3), PREEMPTED, LOGGED | DSM_EVENT_RESV_CHECK },
+	{ "6/2A/04", SENSE(W, 6, 0x2a, 4), ATTENTION, LOGGED | DSM_EVENT_RESV_CHECK },
+	{ "6/2A/05", SENSE(W, 6, 0x2a, 5), PREEMPTED, LOGGED | DSM_EVENT_RESV_CHECK },
+	{ "6/2A/06", SENSE(R, 6, 0x2a, 6), ATTENTION, LOGGED | DSM_EVENT_PG_REFRESH },
+	{ "6/2A/07", SENSE(R, 6, 0x2a, 7), OTHER(0, EIO), LOGGED | DSM_EVENT_PG_REFRESH },
+	{ "6/2A/09", SENSE(R, 6, 0x2a, 9), ATTENTION, LOGGED | DSM_EVENT_CAPACITY },
 	{ "6/2F/00", SENSE(W, 6, 0x2f, 0), SAME(1, 0, RETRY_OTHER, EIO),
-	  NOTE | DSM_EVENT_RESV_CHECK },
+	  LOGGED | DSM_EVENT_RESV_CHECK },
 	{ "6/2F/02", SENSE(W, 6, 0x2f, 2), SAME(1, 0, RETRY_OTHER, EIO),
-	  NOTE | DSM_EVENT_RESV_CHECK },
-	{ "6/38/07", SENSE(W, 6, 0x38, 7), ATTENTION, NOTE | DSM_EVENT_SPACE },
-	{ "6/3F/00", SENSE(R, 6, 0x3f, 0), ATTENTION, NOTE },
-	{ "6/3F/01", SENSE(R, 6, 0x3f, 1), ATTENTION, NOTE | DSM_EVENT_IDENT },
-	{ "6/3F/03", SENSE(R, 6, 0x3f, 3), ATTENTION, NOTE | DSM_EVENT_IDENT_FIRST },
-	{ "6/3F/05", SENSE(R, 6, 0x3f, 5), ATTENTION, NOTE | DSM_EVENT_IDENT_FIRST },
-	{ "6/3F/0E", SENSE(R, 6, 0x3f, 0x0e), ATTENTION, NOTE | DSM_EVENT_LUNS },
-	{ "6/5A", SENSE(R, 6, 0x5a, 1), ATTENTION, NOTE },
+	  LOGGED | DSM_EVENT_RESV_CHECK },
+	{ "6/38/07", SENSE(W, 6, 0x38, 7), ATTENTION, LOGGED | DSM_EVENT_SPACE },
+	{ "6/3F/00", SENSE(R, 6, 0x3f, 0), ATTENTION, LOGGED },
+	{ "6/3F/01", SENSE(R, 6, 0x3f, 1), ATTENTION, LOGGED | DSM_EVENT_IDENT },
+	{ "6/3F/03", SENSE(R, 6, 0x3f, 3), ATTENTION, LOGGED | DSM_EVENT_IDENT_FIRST },
+	{ "6/3F/05", SENSE(R, 6, 0x3f, 5), ATTENTION, LOGGED | DSM_EVENT_IDENT_FIRST },
+	{ "6/3F/0E", SENSE(R, 6, 0x3f, 0x0e), ATTENTION, LOGGED | DSM_EVENT_LUNS },
+	{ "6/5A", SENSE(R, 6, 0x5a, 1), ATTENTION, LOGGED },
 
 	/* 7 and above. */
 	{ "7/10", SENSE(W, 7, 0x10, 0), CALLER(EILSEQ), 0 },
@@ -213,13 +213,13 @@ static const struct row rows[] = {
 	{ "7/other", SENSE(W, 7, 0x20, 2), CALLER(EACCES), 0 },
 	{ "8", SENSE(R, 8, 0, 5), CALLER(EREMOTEIO), 0 },
 	{ "9, state-changing", SENSE(S, 9, 0x80, 0), READ_BACK(EREMOTEIO), 0 },
-	{ "9", SENSE(R, 9, 0x80, 0), OTHER(1, EREMOTEIO), WORN },
+	{ "9", SENSE(R, 9, 0x80, 0), OTHER(1, EREMOTEIO), PATH_ERROR },
 	{ "A", SENSE(I, 0xa, 0, 0), CALLER(EREMOTEIO), 0 },
 	{ "B/10", SENSE(R, 0xb, 0x10, 1), CALLER(EILSEQ), 0 },
 	{ "B, state-changing", SENSE(S, 0xb, 0x4b, 0), READ_BACK(EIO), 0 },
 	{ "B/00/06", SENSE(R, 0xb, 0, 6), SAME(5, 0, RETRY_OTHER, EIO), 0 },
-	{ "B/08", SENSE(R, 0xb, 0x08, 0), SAME(1, 0, RETRY_OTHER, EIO), WORN },
-	{ "B/47", SENSE(W, 0xb, 0x47, 3), SAME(1, 0, RETRY_OTHER, EIO), WORN },
+	{ "B/08", SENSE(R, 0xb, 0x08, 0), SAME(1, 0, RETRY_OTHER, EIO), PATH_ERROR },
+	{ "B/47", SENSE(W, 0xb, 0x47, 3), SAME(1, 0, RETRY_OTHER, EIO), PATH_ERROR },
 	{ "C", SENSE(R, 0xc, 0, 0), CALLER(EREMOTEIO), 0 },
 	{ "D", SENSE(W, 0xd, 0, 0), CALLER(EREMOTEIO), 0 },
 	{ "E", SENSE(S, 0xe, 0x1d, 0), CALLER(EREMOTEIO), 0 },
@@ -240,7 +240,7 @@ static void check_row(void **state)
 }
 
 /* A rule that no test case matches is untested, or shadowed by an earlier rule. */
-static void check_every_rule_has_a_row(void **state)
+static void every_rule_has_a_test_case(void **state)
 {
 	for (size_t i = 0; dsm_rule_at(i); i++) {
 		bool reached = false;
@@ -253,7 +253,7 @@ static void check_every_rule_has_a_row(void **state)
 }
 
 /* Check the properties that the path state machine relies on, and that all retries are bounded. */
-static void check_rules_are_sound(void **state)
+static void rules_are_consistent_and_bounded(void **state)
 {
 	for (size_t i = 0; dsm_rule_at(i); i++) {
 		const struct dsm_rule *rule = dsm_rule_at(i);
@@ -279,7 +279,7 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(check_every_rule_has_a_row);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(check_rules_are_sound);
+	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(every_rule_has_a_test_case);
+	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(rules_are_consistent_and_bounded);
 	return cmocka_run_group_tests_name("dsm verdict", tests, NULL, NULL);
 }

@@ -52,7 +52,7 @@ static void check_inquiry(void **state)
 }
 
 /* Targets may send arbitrary bytes, but only printable ASCII is displayed. */
-static void check_texts(void **state)
+static void inquiry_strings_are_sanitized(void **state)
 {
 	uint8_t data[36] = { 0x7f, 0, 5, 2, 31 };
 	struct scsi_inquiry inquiry;
@@ -68,7 +68,7 @@ static void check_texts(void **state)
 	assert_int_equal(inquiry.product.device_type, 0x1f);
 }
 
-static void check_pages(void **state)
+static void page_list_and_serial_are_decoded(void **state)
 {
 	const uint32_t all = SCSI_VPD_80 | SCSI_VPD_83 | SCSI_VPD_B0 | SCSI_VPD_B1 | SCSI_VPD_B2;
 	uint32_t pages = 0;
@@ -186,7 +186,7 @@ static void check_capacity_16(void **state)
 
 static void check_mode(void **state)
 {
-	static const uint8_t behind_end[] = { 3, 0, 0x80, 0, 0x08, 0x12, 0x04 };
+	static const uint8_t beyond_length[] = { 3, 0, 0x80, 0, 0x08, 0x12, 0x04 };
 	static const uint8_t sub_page[] = { 0x14, 0, 0x10, 0, 0x4a, 1, 0, 2, 9, 9, 0x08, 1, 0x04 };
 	static const uint8_t block_descriptor[] = { 0x20, 0, 0x90, 8, 0, 0, 0, 0, 0, 0, 2, 0,
 						    0x88, 0x12, 0x00 };
@@ -199,7 +199,7 @@ static void check_mode(void **state)
 		{ tgt_mode_6, sizeof(tgt_mode_6), false, false, true, true, true },
 		{ istgt_mode_6, sizeof(istgt_mode_6), false, false, false, true, true },
 		{ istgt_mode_10, sizeof(istgt_mode_10), true, false, false, true, true },
-		{ behind_end, sizeof(behind_end), false, true, false, false, false },
+		{ beyond_length, sizeof(beyond_length), false, true, false, false, false },
 		{ sub_page, sizeof(sub_page), false, false, true, true, true },
 		{ block_descriptor, sizeof(block_descriptor), false, true, true, true, false },
 		{ endless, sizeof(endless), false, false, false, false, false },
@@ -266,7 +266,7 @@ static void check_port_groups(void **state)
 	assert_int_equal(scsi_rtpg_decode(odd, 3, groups, 4, &transition_ms), -EPROTO);
 }
 
-static void check_ports(void **state)
+static void port_designators_are_decoded(void **state)
 {
 	struct dsm_port port = { 0 };
 
@@ -282,7 +282,7 @@ static void check_ports(void **state)
 }
 
 /* Truncate captured responses at every length, in buffers that end there, to detect overreads. */
-static void check_cuts(void **state)
+static void truncated_responses_cause_no_overread(void **state)
 {
 	static const struct {
 		const uint8_t *data;
@@ -326,12 +326,12 @@ static void check_cuts(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(check_inquiry),     cmocka_unit_test(check_texts),
-		cmocka_unit_test(check_pages),       cmocka_unit_test(check_limits),
+		cmocka_unit_test(check_inquiry),     cmocka_unit_test(inquiry_strings_are_sanitized),
+		cmocka_unit_test(page_list_and_serial_are_decoded),       cmocka_unit_test(check_limits),
 		cmocka_unit_test(check_capacity_10), cmocka_unit_test(check_capacity_16),
 		cmocka_unit_test(check_mode),        cmocka_unit_test(check_report_luns),
-		cmocka_unit_test(check_port_groups), cmocka_unit_test(check_ports),
-		cmocka_unit_test(check_cuts),
+		cmocka_unit_test(check_port_groups), cmocka_unit_test(port_designators_are_decoded),
+		cmocka_unit_test(truncated_responses_cause_no_overread),
 	};
 
 	return cmocka_run_group_tests_name("scsi vpd", tests, NULL, NULL);

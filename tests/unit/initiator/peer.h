@@ -223,7 +223,7 @@ static inline void peer_append_digest(struct peer *peer, const uint8_t *from)
 }
 
 /** Queue a PDU: BHS, AHS, header digest, data, padding, data digest. Sets the lengths in @bhs. */
-static inline void peer_say_ahs(struct peer *peer, uint8_t *bhs, const uint8_t *ahs,
+static inline void peer_queue_pdu_ahs(struct peer *peer, uint8_t *bhs, const uint8_t *ahs,
 				size_t ahs_bytes, const void *data, size_t data_bytes)
 {
 	const uint8_t *from = peer->stream + peer->stream_bytes;
@@ -243,9 +243,9 @@ static inline void peer_say_ahs(struct peer *peer, uint8_t *bhs, const uint8_t *
 		peer_append_digest(peer, from);
 }
 
-static inline void peer_say(struct peer *peer, uint8_t *bhs, const void *data, size_t data_bytes)
+static inline void peer_queue_pdu(struct peer *peer, uint8_t *bhs, const void *data, size_t data_bytes)
 {
-	peer_say_ahs(peer, bhs, (const uint8_t *)"", 0, data, data_bytes);
+	peer_queue_pdu_ahs(peer, bhs, (const uint8_t *)"", 0, data, data_bytes);
 }
 
 struct peer_data_in {
@@ -271,7 +271,7 @@ static inline void peer_data_in(struct peer *peer, struct peer_data_in in)
 	put_be32(bhs + 36, in.data_sn);
 	put_be32(bhs + 40, in.offset);
 	put_be32(bhs + 44, in.underflow);
-	peer_say(peer, bhs, in.data, in.bytes);
+	peer_queue_pdu(peer, bhs, in.data, in.bytes);
 }
 
 struct peer_response {
@@ -296,7 +296,7 @@ static inline void peer_response(struct peer *peer, struct peer_response in)
 		put_be16(data, in.sense_bytes);
 		memcpy(data + 2, in.sense, in.sense_bytes);
 	}
-	peer_say(peer, bhs, data, in.sense_bytes > 0 ? in.sense_bytes + 2U : 0);
+	peer_queue_pdu(peer, bhs, data, in.sense_bytes > 0 ? in.sense_bytes + 2U : 0);
 }
 
 static inline void peer_r2t(struct peer *peer, uint32_t itt, uint32_t ttt, uint32_t r2t_sn,
@@ -309,7 +309,7 @@ static inline void peer_r2t(struct peer *peer, uint32_t itt, uint32_t ttt, uint3
 	put_be32(bhs + 36, r2t_sn);
 	put_be32(bhs + 40, offset);
 	put_be32(bhs + 44, length);
-	peer_say(peer, bhs, NULL, 0);
+	peer_queue_pdu(peer, bhs, NULL, 0);
 }
 
 static inline void peer_nop_in(struct peer *peer, uint32_t itt, uint32_t ttt)
@@ -321,7 +321,7 @@ static inline void peer_nop_in(struct peer *peer, uint32_t itt, uint32_t ttt)
 	put_be32(bhs + 20, ttt);
 	if (itt != ISCSI_TAG_NONE)
 		peer->stat_sn++;
-	peer_say(peer, bhs, NULL, 0);
+	peer_queue_pdu(peer, bhs, NULL, 0);
 }
 
 static inline void peer_task_response(struct peer *peer, uint32_t itt, uint8_t answer)
@@ -331,7 +331,7 @@ static inline void peer_task_response(struct peer *peer, uint32_t itt, uint8_t a
 	peer_begin(peer, bhs, ISCSI_OPCODE_TASK_RESPONSE, 0x80, itt);
 	peer->stat_sn++;
 	bhs[2] = answer;
-	peer_say(peer, bhs, NULL, 0);
+	peer_queue_pdu(peer, bhs, NULL, 0);
 }
 
 static inline void peer_logout_response(struct peer *peer, uint32_t itt, uint8_t answer)
@@ -343,7 +343,7 @@ static inline void peer_logout_response(struct peer *peer, uint32_t itt, uint8_t
 	bhs[2] = answer;
 	put_be16(bhs + 40, 2);
 	put_be16(bhs + 42, 20);
-	peer_say(peer, bhs, NULL, 0);
+	peer_queue_pdu(peer, bhs, NULL, 0);
 }
 
 static inline void peer_reject(struct peer *peer, uint8_t reason, const uint8_t *rejected)
@@ -353,7 +353,7 @@ static inline void peer_reject(struct peer *peer, uint8_t reason, const uint8_t 
 	peer_begin(peer, bhs, ISCSI_OPCODE_REJECT, 0x80, ISCSI_TAG_NONE);
 	peer->stat_sn++;
 	bhs[2] = reason;
-	peer_say(peer, bhs, rejected, ISCSI_BHS_BYTES);
+	peer_queue_pdu(peer, bhs, rejected, ISCSI_BHS_BYTES);
 }
 
 static inline void peer_async(struct peer *peer, uint8_t event, const void *data, size_t bytes)
@@ -368,7 +368,7 @@ static inline void peer_async(struct peer *peer, uint8_t event, const void *data
 	put_be16(bhs + 38, 11);
 	put_be16(bhs + 40, 12);
 	put_be16(bhs + 42, 13);
-	peer_say(peer, bhs, data, bytes);
+	peer_queue_pdu(peer, bhs, data, bytes);
 }
 
 /** Record an event. Its sense data is copied out of the session's buffer. */
@@ -393,7 +393,7 @@ static inline void peer_note(struct peer *peer, const struct iscsi_event *event)
 /**
  * Pass one chunk to the session, in a heap buffer of the exact size so that ASan detects overreads.
  */
-static inline int peer_give(struct peer *peer, const uint8_t *bytes, size_t length)
+static inline int peer_deliver_chunk(struct peer *peer, const uint8_t *bytes, size_t length)
 {
 	uint8_t *copy = malloc(length ? length : 1);
 	size_t at = 0;
@@ -446,7 +446,7 @@ static inline int peer_deliver_as(struct peer *peer, size_t piece, bool direct)
 		}
 		if (places > 0)
 			iscsi_session_received_direct(peer->session, placed);
-		result = peer_give(peer, bytes + placed, now - placed);
+		result = peer_deliver_chunk(peer, bytes + placed, now - placed);
 	}
 	return result;
 }

@@ -47,7 +47,7 @@ static const struct digest_row {
 	{ ISCSI_CHAP_SHA3_256, "aac000804398845fd2747bc8ac6297da344b8171880375deb115ef11ec0be71c" },
 };
 
-static void responses_are_the_digests_of_others(void **state)
+static void responses_match_reference_digests(void **state)
 {
 	const struct iscsi_auth auth = one_way();
 	uint8_t challenge[16];
@@ -104,7 +104,7 @@ static void check_secret_length(size_t length, unsigned int exceptions, int expe
 	assert_int_equal(iscsi_auth_check(&auth, NULL), expected);
 }
 
-static void secrets_have_legal_lengths(void **state)
+static void secret_length_limits_are_enforced(void **state)
 {
 	const unsigned int small = ISCSI_CHAP_ALLOW_SHORT_SECRET;
 	const unsigned int large = ISCSI_CHAP_ALLOW_LONG_SECRET;
@@ -153,7 +153,7 @@ static void mutual_needs_chap_required_and_random_bytes(void **state)
 	assert_non_null(strstr(fault.text, "random"));
 }
 
-static void users_have_legal_names(void **state)
+static void invalid_user_names_are_rejected(void **state)
 {
 	struct iscsi_auth auth = one_way();
 	char name[ISCSI_CHAP_USER_MAX + 2];
@@ -175,7 +175,7 @@ static void users_have_legal_names(void **state)
 	assert_int_equal(iscsi_auth_check(&auth, NULL), 0);
 }
 
-static void algorithms_are_known_and_different(void **state)
+static void unknown_or_duplicate_algorithms_are_rejected(void **state)
 {
 	struct iscsi_auth auth = one_way();
 
@@ -197,7 +197,7 @@ static void algorithms_are_known_and_different(void **state)
 
 static const struct offer_row {
 	unsigned int allowed;
-	uint8_t proven;
+	uint8_t last_accepted;
 	const char *attempts[4]; /* terminated by "" */
 } offer_rows[] = {
 	{ 0, 0, { "865", "7", "5", "" } },
@@ -213,7 +213,7 @@ static const struct offer_row {
 	{ ALGORITHM(8), 5, { "8", "" } },
 };
 
-static void offers_never_get_weaker_than_what_worked(void **state)
+static void offers_are_never_weaker_than_last_accepted(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(offer_rows); i++) {
@@ -222,7 +222,7 @@ static void offers_never_get_weaker_than_what_worked(void **state)
 		for (unsigned int attempt = 0; attempt < 4; attempt++) {
 			uint8_t out[ISCSI_CHAP_OFFER_MAX];
 			char text[ISCSI_CHAP_OFFER_MAX + 1] = "";
-			const size_t count = iscsi_chap_offer(row->allowed, row->proven, attempt, out);
+			const size_t count = iscsi_chap_offer(row->allowed, row->last_accepted, attempt, out);
 
 			for (size_t k = 0; k < count; k++)
 				text[k] = (char)('0' + out[k]);
@@ -252,9 +252,9 @@ static void begin(struct exchange *exchange, const struct iscsi_auth *auth)
 	iscsi_chap_start(&exchange->chap, &exchange->auth);
 }
 
-static int answer(struct exchange *exchange, const char *a, const char *i, const char *c)
+static int respond(struct exchange *exchange, const char *a, const char *i, const char *c)
 {
-	return iscsi_chap_answer(&exchange->chap, a, i, c, &exchange->writer, &exchange->fault);
+	return iscsi_chap_respond(&exchange->chap, a, i, c, &exchange->writer, &exchange->fault);
 }
 
 /* Return the value of a key that the initiator wrote, or NULL if it is missing. */
@@ -270,7 +270,7 @@ static const char *written(const struct exchange *exchange, const char *key)
 	return NULL;
 }
 
-static void the_default_offer_leaves_7_out(void **state)
+static void default_offer_omits_sha256(void **state)
 {
 	struct iscsi_auth auth = one_way();
 	struct exchange exchange;
@@ -286,14 +286,14 @@ static void the_default_offer_leaves_7_out(void **state)
 	assert_string_equal(written(&exchange, "CHAP_A"), "7");
 }
 
-static void a_one_way_answer_has_name_and_response(void **state)
+static void one_way_chap_sends_name_and_response(void **state)
 {
 	struct iscsi_auth auth = one_way();
 	struct exchange exchange;
 
 	(void)state;
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, "5", "39", CHALLENGE), 0);
+	assert_int_equal(respond(&exchange, "5", "39", CHALLENGE), 0);
 	assert_string_equal(written(&exchange, "CHAP_N"), "alice");
 	assert_string_equal(written(&exchange, "CHAP_R"), "0x8dfb160e4b2c9d9b73f4850cca4f4293");
 	assert_null(written(&exchange, "CHAP_C"));
@@ -338,7 +338,7 @@ static void check_challenge(void **state)
 	struct exchange exchange;
 
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, row->a, row->i, row->c), row->result);
+	assert_int_equal(respond(&exchange, row->a, row->i, row->c), row->result);
 	if (row->result < 0)
 		assert_null(written(&exchange, "CHAP_R"));
 	else if (strcmp(row->i, "255") != 0)
@@ -357,12 +357,12 @@ static void challenges_of_1024_bytes_are_the_limit(void **state)
 		memcpy(text, "0x", 2);
 		text[2 + 2 * (1024 + over)] = '\0';
 		begin(&exchange, &auth);
-		assert_int_equal(answer(&exchange, "5", "1", text), over ? -EPROTO : 0);
+		assert_int_equal(respond(&exchange, "5", "1", text), over ? -EPROTO : 0);
 	}
 }
 
 /* Compute the target's CHAP_R: the response of @credential to the initiator's challenge. */
-static const char *prove(const struct exchange *exchange,
+static const char *target_response(const struct exchange *exchange,
 			 const struct iscsi_chap_credential *credential, char text[67])
 {
 	uint8_t out[ISCSI_CHAP_DIGEST_MAX];
@@ -377,7 +377,7 @@ static const char *prove(const struct exchange *exchange,
 	return text;
 }
 
-static void a_right_proof_is_taken(void **state)
+static void correct_target_response_is_accepted(void **state)
 {
 	struct iscsi_auth auth = mutual();
 
@@ -390,16 +390,16 @@ static void a_right_proof_is_taken(void **state)
 		auth.algorithms[0] = algorithm;
 		auth.algorithm_count = 1;
 		begin(&exchange, &auth);
-		assert_int_equal(answer(&exchange, choice, "1", CHALLENGE), 0);
+		assert_int_equal(respond(&exchange, choice, "1", CHALLENGE), 0);
 		assert_string_equal(written(&exchange, "CHAP_I"), "160");
 		assert_int_equal(strlen(written(&exchange, "CHAP_C")),
 				 2 + 2 * iscsi_chap_digest_length(algorithm));
 		assert_int_equal(iscsi_chap_verify(&exchange.chap, "any",
-						   prove(&exchange, &auth.incoming, text), NULL), 0);
+						   target_response(&exchange, &auth.incoming, text), NULL), 0);
 	}
 }
 
-static void a_missing_or_wrong_proof_is_refused(void **state)
+static void missing_or_wrong_target_response_is_rejected(void **state)
 {
 	struct iscsi_auth auth = mutual();
 	struct iscsi_chap_credential other = { NULL, SECRET("targetsecret3") };
@@ -408,22 +408,22 @@ static void a_missing_or_wrong_proof_is_refused(void **state)
 
 	(void)state;
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, "6", "1", CHALLENGE), 0);
-	prove(&exchange, &auth.incoming, text);
+	assert_int_equal(respond(&exchange, "6", "1", CHALLENGE), 0);
+	target_response(&exchange, &auth.incoming, text);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, NULL, NULL, NULL), -EACCES);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", NULL, NULL), -EACCES);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, NULL, text, NULL), -EACCES);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", text, NULL), 0);
 	text[40] ^= 1;
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", text, NULL), -EACCES);
-	prove(&exchange, &auth.incoming, text);
+	target_response(&exchange, &auth.incoming, text);
 	text[40] = '\0'; /* 19 bytes */
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", text, NULL), -EACCES);
-	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", prove(&exchange, &other, text), NULL),
+	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t", target_response(&exchange, &other, text), NULL),
 			 -EACCES);
 }
 
-static void a_wrong_name_of_the_target_is_refused(void **state)
+static void wrong_target_user_name_is_rejected(void **state)
 {
 	struct iscsi_auth auth = mutual();
 	struct exchange exchange;
@@ -432,24 +432,24 @@ static void a_wrong_name_of_the_target_is_refused(void **state)
 	(void)state;
 	auth.incoming.user = "target";
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, "8", "1", CHALLENGE), 0);
-	prove(&exchange, &auth.incoming, text);
+	assert_int_equal(respond(&exchange, "8", "1", CHALLENGE), 0);
+	target_response(&exchange, &auth.incoming, text);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "targets", text, NULL), -EACCES);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "target", text, NULL), 0);
 }
 
-static void reflections_are_refused(void **state)
+static void reflection_attacks_are_rejected(void **state)
 {
 	struct iscsi_auth auth = mutual();
 	struct exchange exchange;
 	char text[2 + 2 * 16 + 1] = "0x";
-	char proof[67];
+	char reflected[67];
 
 	(void)state;
 	for (size_t i = 0; i < 16; i++)
 		sprintf(text + 2 + 2 * i, "%02x", auth.random[1 + i]);
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, "5", "1", text), -EACCES);
+	assert_int_equal(respond(&exchange, "5", "1", text), -EACCES);
 	assert_non_null(strstr(exchange.fault.text, "back"));
 	assert_null(written(&exchange, "CHAP_R"));
 
@@ -458,14 +458,14 @@ static void reflections_are_refused(void **state)
 	 * connection.
 	 */
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, "5", "1", CHALLENGE), 0);
+	assert_int_equal(respond(&exchange, "5", "1", CHALLENGE), 0);
 	assert_int_equal(iscsi_chap_verify(&exchange.chap, "t",
-					   prove(&exchange, &auth.outgoing, proof),
+					   target_response(&exchange, &auth.outgoing, reflected),
 					   &exchange.fault), -EACCES);
 	assert_non_null(strstr(exchange.fault.text, "reflection"));
 }
 
-static void wiping_forgets_the_digests(void **state)
+static void wipe_clears_stored_digests(void **state)
 {
 	static const uint8_t zero[ISCSI_CHAP_DIGEST_MAX];
 	struct iscsi_auth auth = mutual();
@@ -473,7 +473,7 @@ static void wiping_forgets_the_digests(void **state)
 
 	(void)state;
 	begin(&exchange, &auth);
-	assert_int_equal(answer(&exchange, "8", "1", CHALLENGE), 0);
+	assert_int_equal(respond(&exchange, "8", "1", CHALLENGE), 0);
 	assert_memory_not_equal(exchange.chap.expected, zero, sizeof(zero));
 	iscsi_chap_wipe(&exchange.chap);
 	assert_memory_equal(exchange.chap.expected, zero, sizeof(zero));
@@ -483,22 +483,22 @@ static void wiping_forgets_the_digests(void **state)
 int main(void)
 {
 	static const struct CMUnitTest single[] = {
-		cmocka_unit_test(responses_are_the_digests_of_others),
+		cmocka_unit_test(responses_match_reference_digests),
 		cmocka_unit_test(unknown_algorithms_have_no_response),
-		cmocka_unit_test(secrets_have_legal_lengths),
+		cmocka_unit_test(secret_length_limits_are_enforced),
 		cmocka_unit_test(equal_secrets_are_refused),
 		cmocka_unit_test(mutual_needs_chap_required_and_random_bytes),
-		cmocka_unit_test(users_have_legal_names),
-		cmocka_unit_test(algorithms_are_known_and_different),
-		cmocka_unit_test(offers_never_get_weaker_than_what_worked),
-		cmocka_unit_test(the_default_offer_leaves_7_out),
-		cmocka_unit_test(a_one_way_answer_has_name_and_response),
+		cmocka_unit_test(invalid_user_names_are_rejected),
+		cmocka_unit_test(unknown_or_duplicate_algorithms_are_rejected),
+		cmocka_unit_test(offers_are_never_weaker_than_last_accepted),
+		cmocka_unit_test(default_offer_omits_sha256),
+		cmocka_unit_test(one_way_chap_sends_name_and_response),
 		cmocka_unit_test(challenges_of_1024_bytes_are_the_limit),
-		cmocka_unit_test(a_right_proof_is_taken),
-		cmocka_unit_test(a_missing_or_wrong_proof_is_refused),
-		cmocka_unit_test(a_wrong_name_of_the_target_is_refused),
-		cmocka_unit_test(reflections_are_refused),
-		cmocka_unit_test(wiping_forgets_the_digests),
+		cmocka_unit_test(correct_target_response_is_accepted),
+		cmocka_unit_test(missing_or_wrong_target_response_is_rejected),
+		cmocka_unit_test(wrong_target_user_name_is_rejected),
+		cmocka_unit_test(reflection_attacks_are_rejected),
+		cmocka_unit_test(wipe_clears_stored_digests),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(challenge_rows) + ARRAY_SIZE(single)] = { 0 };
 

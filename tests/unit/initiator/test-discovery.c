@@ -53,7 +53,7 @@ static struct iscsi_negotiated negotiated_of(void)
 }
 
 /* Collect all pending output, in chunks of ->piece bytes. */
-static void take(struct session *session)
+static void collect_output(struct session *session)
 {
 	const uint8_t *bytes;
 	size_t length;
@@ -79,7 +79,7 @@ static int begin(struct session *session)
 						 &session->fault);
 
 	session->stat_sn = negotiated.numbers.exp_stat_sn;
-	take(session);
+	collect_output(session);
 	return result;
 }
 
@@ -140,7 +140,7 @@ static void header_of(struct session *session, uint8_t header[ISCSI_BHS_BYTES], 
 	put_be32(header + 32, 14);
 }
 
-static int answer(struct session *session, uint8_t flags, const char *text, size_t size)
+static int respond(struct session *session, uint8_t flags, const char *text, size_t size)
 {
 	uint8_t header[ISCSI_BHS_BYTES];
 
@@ -150,7 +150,7 @@ static int answer(struct session *session, uint8_t flags, const char *text, size
 	return feed(session, header, text, size, 2000);
 }
 
-static int answer_logout(struct session *session)
+static int respond_to_logout(struct session *session)
 {
 	uint8_t header[ISCSI_BHS_BYTES];
 
@@ -175,7 +175,7 @@ static const char *listed(const struct session *session)
 	return text;
 }
 
-static void the_question_is_complete(void **state)
+static void send_targets_request_has_all_fields(void **state)
 {
 	struct session *session = *state;
 
@@ -191,7 +191,7 @@ static void the_question_is_complete(void **state)
 	assert_int_equal(iscsi_discovery_want(session->discovery), ISCSI_BHS_BYTES);
 }
 
-static void a_closed_window_leaves_immediate_delivery(void **state)
+static void closed_window_uses_immediate_delivery(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_discovery_config config = config_of();
@@ -199,29 +199,29 @@ static void a_closed_window_leaves_immediate_delivery(void **state)
 
 	negotiated.numbers.max_cmd_sn = 9;
 	iscsi_discovery_start(session->discovery, &config, &negotiated, 0, NULL);
-	take(session);
+	collect_output(session);
 	assert_int_equal(session->sent[0], 0x40 | ISCSI_OPCODE_TEXT_REQUEST);
 	assert_int_equal(get_be32(session->sent + 24), 10);
-	answer(session, FINAL, TEXT_OF(""));
-	take(session);
+	respond(session, FINAL, TEXT_OF(""));
+	collect_output(session);
 	/* immediate PDUs do not advance CmdSN */
 	assert_int_equal(get_be32(session->sent + 24), 10);
 }
 
-static void the_list_is_followed_by_a_logout(void **state)
+static void target_list_is_followed_by_logout(void **state)
 {
 	struct session *session = *state;
 
 	begin(session);
-	assert_int_equal(answer(session, FINAL, TEXT_OF("TargetName=" NAME "a\0"
+	assert_int_equal(respond(session, FINAL, TEXT_OF("TargetName=" NAME "a\0"
 							"TargetAddress=10.0.0.7:3260,1")),
 			 ISCSI_DISCOVERY_SEND);
-	take(session);
+	collect_output(session);
 	assert_int_equal(session->sent_length, ISCSI_BHS_BYTES);
 	assert_int_equal(session->sent[0], 0x40 | ISCSI_OPCODE_LOGOUT_REQUEST);
 	assert_int_equal(get_be32(session->sent + 24), 11);
 	assert_int_equal(get_be32(session->sent + 28), 21);
-	assert_int_equal(answer_logout(session), ISCSI_DISCOVERY_FINISH);
+	assert_int_equal(respond_to_logout(session), ISCSI_DISCOVERY_FINISH);
 	assert_string_equal(listed(session), "a 10.0.0.7:3260,1;");
 	assert_int_equal(iscsi_discovery_want(session->discovery), 0);
 	assert_int_equal(iscsi_discovery_deadline_ms(session->discovery), UINT64_MAX);
@@ -279,9 +279,9 @@ static void check_list(void **state)
 		const struct iscsi_discovery_summary *summary;
 
 		begin(&session);
-		assert_int_equal(answer(&session, FINAL, row->text, row->size), ISCSI_DISCOVERY_SEND);
-		take(&session);
-		assert_int_equal(answer_logout(&session), ISCSI_DISCOVERY_FINISH);
+		assert_int_equal(respond(&session, FINAL, row->text, row->size), ISCSI_DISCOVERY_SEND);
+		collect_output(&session);
+		assert_int_equal(respond_to_logout(&session), ISCSI_DISCOVERY_FINISH);
 		summary = iscsi_discovery_summary(session.discovery);
 		assert_string_equal(listed(&session), row->listed);
 		assert_int_equal(summary->targets, row->targets);
@@ -291,7 +291,7 @@ static void check_list(void **state)
 	}
 }
 
-static void a_name_too_long_drops_its_record_only(void **state)
+static void overlong_name_drops_only_its_record(void **state)
 {
 	struct session *session = *state;
 	char text[1024] = "TargetName=" NAME;
@@ -302,37 +302,37 @@ static void a_name_too_long_drops_its_record_only(void **state)
 	length += (size_t)sprintf(text + length, "TargetAddress=h") + 1;
 	length += (size_t)sprintf(text + length, "TargetName=%sb", NAME) + 1;
 	begin(session);
-	assert_int_equal(answer(session, FINAL, text, length), ISCSI_DISCOVERY_SEND);
-	take(session);
-	answer_logout(session);
+	assert_int_equal(respond(session, FINAL, text, length), ISCSI_DISCOVERY_SEND);
+	collect_output(session);
+	respond_to_logout(session);
 	assert_string_equal(listed(session), "b 10.0.0.7:3261;");
 	assert_int_equal(iscsi_discovery_summary(session->discovery)->dropped, 1);
 }
 
-static void an_answer_may_span_pdus(void **state)
+static void response_may_span_pdus(void **state)
 {
 	struct session *session = *state;
 
 	begin(session);
 	/* First with the C bit in the middle of a pair, then without the C bit. */
-	assert_int_equal(answer(session, MORE, "TargetName=" NAME "a", 36), ISCSI_DISCOVERY_SEND);
-	take(session);
+	assert_int_equal(respond(session, MORE, "TargetName=" NAME "a", 36), ISCSI_DISCOVERY_SEND);
+	collect_output(session);
 	assert_int_equal(session->sent_length, ISCSI_BHS_BYTES);
 	assert_int_equal(session->sent[1], 0x80);
 	assert_int_equal(get_be32(session->sent + 20), 0x1234);           /* TTT */
 	assert_int_equal(get_be64(session->sent + 8), 0x0005000000000000); /* LUN */
 	assert_int_equal(get_be32(session->sent + 24), 11);
 	assert_int_equal(get_be32(session->sent + 28), 21);
-	assert_int_equal(answer(session, 0, TEXT_OF("bc\0TargetAddress=h")), ISCSI_DISCOVERY_SEND);
-	take(session);
+	assert_int_equal(respond(session, 0, TEXT_OF("bc\0TargetAddress=h")), ISCSI_DISCOVERY_SEND);
+	collect_output(session);
 	assert_int_equal(get_be32(session->sent + 24), 12);
-	assert_int_equal(answer(session, FINAL, TEXT_OF("TargetAddress=i")), ISCSI_DISCOVERY_SEND);
-	take(session);
-	assert_int_equal(answer_logout(session), ISCSI_DISCOVERY_FINISH);
+	assert_int_equal(respond(session, FINAL, TEXT_OF("TargetAddress=i")), ISCSI_DISCOVERY_SEND);
+	collect_output(session);
+	assert_int_equal(respond_to_logout(session), ISCSI_DISCOVERY_FINISH);
 	assert_string_equal(listed(session), "abc h:3260;abc i:3260;");
 }
 
-static void a_continuation_without_a_tag_is_refused(void **state)
+static void continuation_without_ttt_is_rejected(void **state)
 {
 	struct session *session = *state;
 	uint8_t header[ISCSI_BHS_BYTES];
@@ -342,31 +342,31 @@ static void a_continuation_without_a_tag_is_refused(void **state)
 	assert_int_equal(feed(session, header, TEXT_OF("A=b"), 2000), -EPROTO);
 }
 
-static void an_answer_to_another_task_is_refused(void **state)
+static void response_with_wrong_itt_is_rejected(void **state)
 {
 	struct session *session = *state;
 
 	begin(session);
 	session->sent[19] ^= 0xff;
-	assert_int_equal(answer(session, FINAL, TEXT_OF("")), -EPROTO);
+	assert_int_equal(respond(session, FINAL, TEXT_OF("")), -EPROTO);
 }
 
-static void a_list_without_a_nul_is_refused(void **state)
+static void unterminated_list_is_rejected(void **state)
 {
 	struct session *session = *state;
 
 	begin(session);
-	assert_int_equal(answer(session, FINAL, "TargetName=" NAME "a", 36), -EPROTO);
+	assert_int_equal(respond(session, FINAL, "TargetName=" NAME "a", 36), -EPROTO);
 	assert_non_null(strstr(session->fault.text, "NUL"));
 }
 
-static void a_rejected_question_is_an_error(void **state)
+static void rejected_send_targets_is_an_error(void **state)
 {
 	struct session *session = *state;
 	uint8_t header[ISCSI_BHS_BYTES];
 
 	begin(session);
-	assert_int_equal(answer(session, FINAL, TEXT_OF("SendTargets=Reject")), -EPROTO);
+	assert_int_equal(respond(session, FINAL, TEXT_OF("SendTargets=Reject")), -EPROTO);
 	begin(session);
 	header_of(session, header, ISCSI_OPCODE_REJECT, 0x80, 0);
 	header[2] = 5;
@@ -376,7 +376,7 @@ static void a_rejected_question_is_an_error(void **state)
 	assert_non_null(strstr(session->fault.text, "0x05"));
 }
 
-static void pings_are_answered(void **state)
+static void nop_in_ping_gets_nop_out_reply(void **state)
 {
 	struct session *session = *state;
 	uint8_t header[ISCSI_BHS_BYTES];
@@ -389,7 +389,7 @@ static void pings_are_answered(void **state)
 	assert_int_equal(feed(session, header, NULL, 0, 3000), ISCSI_DISCOVERY_SEND);
 	/* A ping must not extend the deadline of the outstanding response. */
 	assert_int_equal(iscsi_discovery_deadline_ms(session->discovery), 6000);
-	take(session);
+	collect_output(session);
 	assert_int_equal(session->sent[0], 0x40 | ISCSI_OPCODE_NOP_OUT);
 	assert_int_equal(get_be64(session->sent + 8), 0x0001000000000000);
 	assert_int_equal(get_be32(session->sent + 16), ISCSI_TAG_NONE);
@@ -402,11 +402,11 @@ static void pings_are_answered(void **state)
 	assert_int_equal(feed(session, header, NULL, 0, 3000), ISCSI_DISCOVERY_WAIT);
 	assert_int_equal(iscsi_discovery_want(session->discovery), ISCSI_BHS_BYTES);
 	put_be32(session->sent + 16, 2); /* our Text Request's tag */
-	assert_int_equal(answer(session, FINAL, TEXT_OF("TargetName=" NAME "a")),
+	assert_int_equal(respond(session, FINAL, TEXT_OF("TargetName=" NAME "a")),
 			 ISCSI_DISCOVERY_SEND);
 }
 
-static void async_messages_are_heard(void **state)
+static void async_logout_or_drop_fails_discovery(void **state)
 {
 	static const struct {
 		uint8_t event;
@@ -426,7 +426,7 @@ static void async_messages_are_heard(void **state)
 	}
 }
 
-static void other_pdus_are_refused(void **state)
+static void unexpected_opcodes_are_rejected(void **state)
 {
 	static const uint8_t opcodes[] = { ISCSI_OPCODE_SCSI_RESPONSE, ISCSI_OPCODE_LOGIN_RESPONSE,
 					   ISCSI_OPCODE_LOGOUT_RESPONSE, ISCSI_OPCODE_R2T, 0x3e };
@@ -441,7 +441,7 @@ static void other_pdus_are_refused(void **state)
 	}
 }
 
-static void the_answer_has_a_limit(void **state)
+static void oversized_response_returns_efbig(void **state)
 {
 	struct session *session = *state;
 	const size_t size = 262144;
@@ -452,8 +452,8 @@ static void the_answer_has_a_limit(void **state)
 	assert_non_null(text);
 	begin(session);
 	while (result == ISCSI_DISCOVERY_SEND && parts < 100) {
-		result = answer(session, MORE, text, size);
-		take(session);
+		result = respond(session, MORE, text, size);
+		collect_output(session);
 		parts++;
 	}
 	free(text);
@@ -461,7 +461,7 @@ static void the_answer_has_a_limit(void **state)
 	assert_int_equal(parts, ISCSI_DISCOVERY_TEXT_MAX / size + 1);
 }
 
-static void a_target_count_has_a_limit(void **state)
+static void too_many_targets_return_efbig(void **state)
 {
 	struct session *session = *state;
 
@@ -477,16 +477,16 @@ static void a_target_count_has_a_limit(void **state)
 		for (size_t at = 0; at < length; at += 262144) {
 			const size_t part = MIN_OF(length - at, (size_t)262144);
 			const bool last = at + part == length;
-			const int result = answer(session, last ? FINAL : MORE, text + at, part);
+			const int result = respond(session, last ? FINAL : MORE, text + at, part);
 
 			assert_int_equal(result, last && over ? -EFBIG : ISCSI_DISCOVERY_SEND);
-			take(session);
+			collect_output(session);
 		}
 		free(text);
 	}
 }
 
-static void an_address_count_has_a_limit(void **state)
+static void too_many_addresses_return_efbig(void **state)
 {
 	struct session *session = *state;
 	const size_t size = 262144;
@@ -504,15 +504,15 @@ static void an_address_count_has_a_limit(void **state)
 			length = (size_t)sprintf(text, "TargetName=%sa", NAME) + 1;
 		while (length < size - 64 && !last)
 			length += (size_t)sprintf(text + length, "TargetAddress=h%zu", count++) + 1;
-		result = answer(session, last ? FINAL : MORE, text, length);
-		take(session);
+		result = respond(session, last ? FINAL : MORE, text, length);
+		collect_output(session);
 	}
 	free(text);
 	assert_int_equal(result, -EFBIG);
 	assert_non_null(strstr(session->fault.text, "addresses"));
 }
 
-static void pdus_without_end_are_given_up(void **state)
+static void too_many_pdus_return_efbig(void **state)
 {
 	struct session *session = *state;
 	int result = ISCSI_DISCOVERY_SEND;
@@ -520,15 +520,15 @@ static void pdus_without_end_are_given_up(void **state)
 
 	begin(session);
 	while (result == ISCSI_DISCOVERY_SEND && count < 2 * ISCSI_DISCOVERY_PDUS_MAX) {
-		result = answer(session, 0, "", 0);
-		take(session);
+		result = respond(session, 0, "", 0);
+		collect_output(session);
 		count++;
 	}
 	assert_int_equal(result, -EFBIG);
 	assert_int_equal(count, ISCSI_DISCOVERY_PDUS_MAX + 1);
 }
 
-static void a_segment_longer_than_declared_is_refused(void **state)
+static void oversized_data_segment_is_rejected(void **state)
 {
 	struct session *session = *state;
 	uint8_t header[ISCSI_BHS_BYTES];
@@ -540,7 +540,7 @@ static void a_segment_longer_than_declared_is_refused(void **state)
 						 &session->fault), -EPROTO);
 }
 
-static void silence_times_out(void **state)
+static void missing_response_times_out(void **state)
 {
 	struct session *session = *state;
 
@@ -554,7 +554,7 @@ static void silence_times_out(void **state)
 			 ISCSI_DISCOVERY_WAIT);
 }
 
-static void a_lost_connection_is_an_error_before_the_list_only(void **state)
+static void errors_after_complete_list_are_ignored(void **state)
 {
 	struct session *session = *state;
 
@@ -562,8 +562,8 @@ static void a_lost_connection_is_an_error_before_the_list_only(void **state)
 	assert_int_equal(iscsi_discovery_tick(session->discovery, true, 2000, &session->fault),
 			 -ECONNRESET);
 	begin(session);
-	answer(session, FINAL, TEXT_OF("TargetName=" NAME "a"));
-	take(session);
+	respond(session, FINAL, TEXT_OF("TargetName=" NAME "a"));
+	collect_output(session);
 	session->fault = (struct fault){ 0 };
 	assert_int_equal(iscsi_discovery_tick(session->discovery, true, 2000, &session->fault),
 			 ISCSI_DISCOVERY_FINISH);
@@ -571,18 +571,18 @@ static void a_lost_connection_is_an_error_before_the_list_only(void **state)
 	assert_string_equal(listed(session), "a 10.0.0.7:3261;");
 	/* A timeout or an invalid response to the logout is not an error either. */
 	begin(session);
-	answer(session, FINAL, TEXT_OF("TargetName=" NAME "b"));
-	take(session);
+	respond(session, FINAL, TEXT_OF("TargetName=" NAME "b"));
+	collect_output(session);
 	assert_int_equal(iscsi_discovery_tick(session->discovery, false, 7000, &session->fault),
 			 ISCSI_DISCOVERY_FINISH);
 	begin(session);
-	answer(session, FINAL, TEXT_OF("TargetName=" NAME "c"));
-	take(session);
-	assert_int_equal(answer(session, FINAL, TEXT_OF("")), ISCSI_DISCOVERY_FINISH);
+	respond(session, FINAL, TEXT_OF("TargetName=" NAME "c"));
+	collect_output(session);
+	assert_int_equal(respond(session, FINAL, TEXT_OF("")), ISCSI_DISCOVERY_FINISH);
 	assert_string_equal(listed(session), "c 10.0.0.7:3261;");
 }
 
-static void digests_and_wrong_timeouts_do_not_start(void **state)
+static void digests_or_invalid_timeouts_return_einval(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_discovery_config config = config_of();
@@ -607,26 +607,26 @@ static void digests_and_wrong_timeouts_do_not_start(void **state)
 int main(void)
 {
 	static const struct CMUnitTest single[] = {
-		SESSION_TEST(the_question_is_complete),
-		SESSION_TEST(a_closed_window_leaves_immediate_delivery),
-		SESSION_TEST(the_list_is_followed_by_a_logout),
-		SESSION_TEST(a_name_too_long_drops_its_record_only),
-		SESSION_TEST(an_answer_may_span_pdus),
-		SESSION_TEST(a_continuation_without_a_tag_is_refused),
-		SESSION_TEST(an_answer_to_another_task_is_refused),
-		SESSION_TEST(a_list_without_a_nul_is_refused),
-		SESSION_TEST(a_rejected_question_is_an_error),
-		SESSION_TEST(pings_are_answered),
-		SESSION_TEST(async_messages_are_heard),
-		SESSION_TEST(other_pdus_are_refused),
-		SESSION_TEST(the_answer_has_a_limit),
-		SESSION_TEST(a_target_count_has_a_limit),
-		SESSION_TEST(an_address_count_has_a_limit),
-		SESSION_TEST(pdus_without_end_are_given_up),
-		SESSION_TEST(a_segment_longer_than_declared_is_refused),
-		SESSION_TEST(silence_times_out),
-		SESSION_TEST(a_lost_connection_is_an_error_before_the_list_only),
-		SESSION_TEST(digests_and_wrong_timeouts_do_not_start),
+		SESSION_TEST(send_targets_request_has_all_fields),
+		SESSION_TEST(closed_window_uses_immediate_delivery),
+		SESSION_TEST(target_list_is_followed_by_logout),
+		SESSION_TEST(overlong_name_drops_only_its_record),
+		SESSION_TEST(response_may_span_pdus),
+		SESSION_TEST(continuation_without_ttt_is_rejected),
+		SESSION_TEST(response_with_wrong_itt_is_rejected),
+		SESSION_TEST(unterminated_list_is_rejected),
+		SESSION_TEST(rejected_send_targets_is_an_error),
+		SESSION_TEST(nop_in_ping_gets_nop_out_reply),
+		SESSION_TEST(async_logout_or_drop_fails_discovery),
+		SESSION_TEST(unexpected_opcodes_are_rejected),
+		SESSION_TEST(oversized_response_returns_efbig),
+		SESSION_TEST(too_many_targets_return_efbig),
+		SESSION_TEST(too_many_addresses_return_efbig),
+		SESSION_TEST(too_many_pdus_return_efbig),
+		SESSION_TEST(oversized_data_segment_is_rejected),
+		SESSION_TEST(missing_response_times_out),
+		SESSION_TEST(errors_after_complete_list_are_ignored),
+		SESSION_TEST(digests_or_invalid_timeouts_return_einval),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(list_rows) + ARRAY_SIZE(single)] = { 0 };
 

@@ -34,16 +34,16 @@
 	"1 1:" ME " 0 1:" ME " 2=2 16@::ffff:10.0.0.9 17=4000 23=4000 32:" ME " 33=2;"
 
 struct peer {
-	struct isns_visit *visit; /* NULL: the peer drives an SCN listener */
+	struct isns_query *query; /* NULL: the peer drives an SCN listener */
 	struct isns_wire *wire;
 	size_t pdu_bytes; /* payload per PDU; 0: the maximum */
 	uint16_t function; /* of the last request */
 	uint16_t transaction;
-	char heard[2048];
+	char requests[2048];
 	struct fault fault;
 };
 
-static uint8_t payload[ISNS_ANSWER_MAX + 1024];
+static uint8_t payload[ISNS_RESPONSE_BYTES_MAX + 1024];
 
 static size_t encode(const char *words, uint8_t *out)
 {
@@ -87,7 +87,7 @@ __attribute__((format(printf, 2, 3))) static void note(char text[2048], const ch
 	va_end(arguments);
 }
 
-static void hear(struct peer *peer)
+static void log_request(struct peer *peer)
 {
 	const uint8_t *bytes;
 	size_t length;
@@ -99,28 +99,28 @@ static void hear(struct peer *peer)
 	assert_int_equal(isns_wire_want(peer->wire), 0);
 	assert_int_equal(length, 12 + get_be16(bytes + 4));
 	if (bytes[2] & 0x80) {
-		note(peer->heard, "%x %u", get_be16(bytes + 2), get_be32(bytes + 12));
+		note(peer->requests, "%x %u", get_be16(bytes + 2), get_be32(bytes + 12));
 	} else {
 		peer->function = get_be16(bytes + 2);
 		peer->transaction = get_be16(bytes + 8);
 		assert_int_equal(get_be16(bytes + 6), peer->function == 1 ? 0x9c00 : 0x8c00);
 		assert_string_equal(bytes + 20, ME);
-		note(peer->heard, "%u", peer->function);
+		note(peer->requests, "%u", peer->function);
 		at = 20 + get_be32(bytes + 16);
 	}
 	for (; at < length; at += 8 + get_be32(bytes + at + 4)) {
 		const uint32_t size = get_be32(bytes + at + 4);
 		char address[INET6_ADDRSTRLEN];
 
-		note(peer->heard, " %u", get_be32(bytes + at));
+		note(peer->requests, " %u", get_be32(bytes + at));
 		if (size == 4)
-			note(peer->heard, "=%u", get_be32(bytes + at + 8));
+			note(peer->requests, "=%u", get_be32(bytes + at + 8));
 		else if (get_be32(bytes + at) == 16 && size > 0)
-			note(peer->heard, "@%s", inet_ntop(AF_INET6, bytes + at + 8, address, sizeof(address)));
+			note(peer->requests, "@%s", inet_ntop(AF_INET6, bytes + at + 8, address, sizeof(address)));
 		else if (size > 0)
-			note(peer->heard, ":%s", (const char *)bytes + at + 8);
+			note(peer->requests, ":%s", (const char *)bytes + at + 8);
 	}
-	note(peer->heard, ";");
+	note(peer->requests, ";");
 	isns_wire_sent(peer->wire, length);
 }
 
@@ -131,7 +131,7 @@ static int feed(struct peer *peer, const uint8_t *bytes, size_t length)
 	for (size_t piece; length > 0 && result == 0; bytes += piece, length -= piece) {
 		piece = MIN_OF(length, isns_wire_want(peer->wire));
 		piece = peer->pdu_bytes ? 1 : piece;
-		result = peer->visit ? isns_visit_receive(peer->visit, bytes, piece, &peer->fault) :
+		result = peer->query ? isns_query_receive(peer->query, bytes, piece, &peer->fault) :
 				       isns_listener_receive(peer->wire, bytes, piece, &peer->fault);
 	}
 	return result;
@@ -162,11 +162,11 @@ static int send_message(struct peer *peer, uint16_t function, const uint8_t *byt
 				  bytes + at);
 	}
 	if (result >= 0)
-		hear(peer);
+		log_request(peer);
 	return result;
 }
 
-static int answer(struct peer *peer, const char *words)
+static int respond(struct peer *peer, const char *words)
 {
 	return send_message(peer, peer->function | 0x8000, payload, encode(words, payload));
 }
@@ -176,26 +176,26 @@ static int request(struct peer *peer, uint16_t function, const char *words)
 	return send_message(peer, function, payload + 4, encode(words, payload + 4));
 }
 
-static void start(struct peer *peer, struct isns_visit_config config)
+static void start(struct peer *peer, struct isns_query_config config)
 {
 	strcpy(config.name, ME);
 	inet_pton(AF_INET6, "::ffff:10.0.0.9", config.address);
-	*peer = (struct peer){ .visit = isns_visit_new(&config) };
-	peer->wire = isns_visit_wire(peer->visit);
-	hear(peer);
+	*peer = (struct peer){ .query = isns_query_new(&config) };
+	peer->wire = isns_query_wire(peer->query);
+	log_request(peer);
 }
 
 static void start_at_names(struct peer *peer)
 {
-	start(peer, (struct isns_visit_config){ .port = 4000, .registered = true });
-	assert_int_equal(answer(peer, KNOWN), ISNS_VISIT_ASK);
-	assert_int_equal(answer(peer, "0"), ISNS_VISIT_ASK);
+	start(peer, (struct isns_query_config){ .port = 4000, .registered = true });
+	assert_int_equal(respond(peer, KNOWN), ISNS_QUERY_SEND);
+	assert_int_equal(respond(peer, "0"), ISNS_QUERY_SEND);
 }
 
-static void tell_outcome(struct peer *peer, char text[2048])
+static void format_outcome(struct peer *peer, char text[2048])
 {
-	const struct isns_visit_summary *summary = isns_visit_summary(peer->visit);
-	struct iscsi_discovery *found = isns_visit_take_targets(peer->visit);
+	const struct isns_query_summary *summary = isns_query_summary(peer->query);
+	struct iscsi_discovery *found = isns_query_take_targets(peer->query);
 	struct iscsi_discovery_record record;
 	char address[ISCSI_ADDRESS_TEXT_SIZE];
 
@@ -212,31 +212,31 @@ static void tell_outcome(struct peer *peer, char text[2048])
 
 struct row {
 	const char *name;
-	const char *answers[10];
+	const char *responses[10];
 	int code;            /* result after the last response; 0: ISNS_QUERY_FINISH */
 	const char *outcome; /* substring of the result or error text */
-	const char *heard;   /* substring of the request log; NULL: any */
+	const char *requests;   /* substring of the request log; NULL: any */
 	bool first;          /* the daemon's first query */
-	bool deaf;
+	bool no_listener;
 };
 
-#define ROW(text, result, told, ...) .name = text, .code = result, .outcome = told, .answers = { __VA_ARGS__ }
+#define ROW(text, result, expected, ...) .name = text, .code = result, .outcome = expected, .responses = { __VA_ARGS__ }
 
 static const struct row rows[] = {
 	{ ROW("an unknown node registers, then asks", 0, "unknown registered notified 900 s[" LIST_A "]",
 	      "0 32:" ME " 0", "0 1:" ME " 0 6=900", "0", "0 33=1 0 32:" A, GOOD_A),
-	  .heard = "2 32:" ME " 0 1 6 32;" REGISTRATION "5 32:" ME " 0 35=92;2 33=1 0 32;2 32:" A
+	  .requests = "2 32:" ME " 0 1 6 32;" REGISTRATION "5 32:" ME " 0 35=92;2 33=1 0 32;2 32:" A
 		   " 0 48 49 50 51;" },
 	{ ROW("a server may say so by a status", 0, "unknown registered", "6", "0", "0", "0") },
 	{ ROW("a known one only renews", 0, "registered notified 600 s[]", BEGIN, "0 33=1 0"),
-	  .heard = "0 1 6 32;5 " },
+	  .requests = "0 1 6 32;5 " },
 	{ ROW("but not with the port of an earlier daemon", 0, "registered", KNOWN, "0", "0", "9"),
-	  .heard = "0 1 6 32;" REGISTRATION, .first = true },
+	  .requests = "0 1 6 32;" REGISTRATION, .first = true },
 	{ ROW("it leaves another initiator's entity, which stays", 0, "registered",
 	      "0 0 1:host 32:" ME, "0", "0", "0", "0"),
-	  .heard = ";4 0 32:" ME ";" REGISTRATION },
+	  .requests = ";4 0 32:" ME ";" REGISTRATION },
 	{ ROW("without a port it has no portal", 0, "no port could be opened", "0", "0", "0"),
-	  .heard = "2=2 32:" ME " 33=2;2 33=1", .deaf = true },
+	  .requests = "2=2 32:" ME " 33=2;2 33=1", .no_listener = true },
 	{ ROW("who is not registered asks all the same", 0,
 	      "unknown 0 sit does not register this node: status 3 (invalid registration)[" LIST_A, "0",
 	      "3", "0 0 32:" A, GOOD_A) },
@@ -249,7 +249,7 @@ static const struct row rows[] = {
 	{ ROW("another version", -EPROTONOSUPPORT, "status 10", "10", "10", "10") },
 	{ ROW("capitals stay", 0, "[iqn.2026-01.a:Vol_A 10.0.0.1:3260,1;]", BEGIN,
 	      "0 0 32:iqn.2026-01.a:Vol_A", "0 0" GROUP("iqn.2026-01.a:vol_a", "::ffff:10.0.0.1", "=1")),
-	  .heard = "2 32:iqn.2026-01.a:Vol_A 0" },
+	  .requests = "2 32:iqn.2026-01.a:Vol_A 0" },
 	{ ROW("addresses in all forms", 0,
 	      "[" A " 10.0.0.2:3260,1;" A " [::1]:3260,2;" A " [2001:db8::1]:3260,0;]", ONLY_A,
 	      "0 0" GROUP(A, "::10.0.0.2", "=1") GROUP(A, "::1", "=2") GROUP(A, "2001:db8::1", "=0")) },
@@ -259,7 +259,7 @@ static const struct row rows[] = {
 		      GROUP(A, "::ffff:0.0.0.0", "=1") " 49@::1 50=0x10cbc 51=1 49@::1 50=0 51=1 50=1 51=1") },
 	{ ROW("without groups portals count", 0, "[" A " 10.0.0.4:860,1;]", ONLY_A, "0 0",
 	      "0 0 16@::10.0.0.4 17=860"),
-	  .heard = "2 32:" A " 0 16 17;" },
+	  .requests = "2 32:" A " 0 16 17;" },
 	{ ROW("a target that has gone meanwhile", 0, "notified 600 s[]'" A "': it has no portal", ONLY_A,
 	      "9", "9") },
 	{ ROW("a bad name spoils no other", 0, "[" LIST_A "]'x=y'", BEGIN, "0 0 32:x=y 32 32:" A, GOOD_A) },
@@ -267,7 +267,7 @@ static const struct row rows[] = {
 	      "0 0 32:" B " 32:" A, "11", GOOD_A) },
 	{ ROW("too many names are walked", 0, "notified 600 s[" LIST_A "]", BEGIN, "11", "0 32:" A " 0 33=1",
 	      "0 32:" ME " 0 33=2", "9", "0 0 32:" ME, GOOD_A),
-	  .heard = ";3 32 0 33;3 32:" A " 0 33;3 32:" ME " 0 33;2 32:" ME },
+	  .requests = ";3 32 0 33;3 32:" A " 0 33;3 32:" ME " 0 33;2 32:" ME },
 	{ ROW("a walk that ends at a node which has gone", 0, "partial", BEGIN, "11", "0 32:" B " 0 33=2",
 	      "9", "0 32:" B " 0") },
 	{ ROW("a walk that stands still", -EPROTO, "no next node", BEGIN, "11", "0 32:" A " 0",
@@ -285,25 +285,25 @@ static void check_row(void **state)
 
 	for (size_t pdu_bytes = 0; pdu_bytes <= 12; pdu_bytes += 12) {
 		char outcome[2048] = "";
-		int result = ISNS_VISIT_ASK;
+		int result = ISNS_QUERY_SEND;
 		struct peer peer;
 
-		start(&peer, (struct isns_visit_config){ .port = row->deaf ? 0 : 4000, .registered = !row->first });
+		start(&peer, (struct isns_query_config){ .port = row->no_listener ? 0 : 4000, .registered = !row->first });
 		peer.pdu_bytes = pdu_bytes;
-		for (const char *const *words = row->answers; *words; words++) {
-			assert_int_equal(result, ISNS_VISIT_ASK);
-			result = answer(&peer, *words);
+		for (const char *const *words = row->responses; *words; words++) {
+			assert_int_equal(result, ISNS_QUERY_SEND);
+			result = respond(&peer, *words);
 		}
-		assert_int_equal(result, row->code < 0 ? row->code : ISNS_VISIT_FINISH);
+		assert_int_equal(result, row->code < 0 ? row->code : ISNS_QUERY_FINISH);
 		if (result < 0)
 			strcpy(outcome, peer.fault.text);
 		else
-			tell_outcome(&peer, outcome);
+			format_outcome(&peer, outcome);
 		if (!strstr(outcome, row->outcome))
 			fail_msg("%s", outcome);
-		if (row->heard && !strstr(peer.heard, row->heard))
-			fail_msg("%s", peer.heard);
-		isns_visit_free(peer.visit);
+		if (row->requests && !strstr(peer.requests, row->requests))
+			fail_msg("%s", peer.requests);
+		isns_query_free(peer.query);
 	}
 }
 
@@ -315,7 +315,7 @@ static void headers_are_checked(void **state)
 		uint16_t fields[6];
 		int code;
 	} headers[] = {
-		{ { 1, 0x8002, 4, 0x4c00, 1, 0 }, ISNS_VISIT_ASK },
+		{ { 1, 0x8002, 4, 0x4c00, 1, 0 }, ISNS_QUERY_SEND },
 		{ { 2, 0x8002, 4, 0x4c00, 1, 0 }, -EPROTONOSUPPORT },
 		{ { 1, 0x8001, 4, 0x4c00, 1, 0 }, -EPROTO },
 		{ { 1, 0x8002, 0, 0x4c00, 1, 0 }, -EPROTO },
@@ -326,9 +326,9 @@ static void headers_are_checked(void **state)
 	struct peer peer;
 
 	for (size_t i = 0; i < ARRAY_SIZE(headers); i++) {
-		start(&peer, (struct isns_visit_config){ 0 });
+		start(&peer, (struct isns_query_config){ 0 });
 		assert_int_equal(send_pdu(&peer, headers[i].fields, (uint8_t[4]){ 0 }), headers[i].code);
-		isns_visit_free(peer.visit);
+		isns_query_free(peer.query);
 	}
 }
 
@@ -338,17 +338,17 @@ static void messages_are_bounded(void **state)
 
 	for (size_t more = 0; more <= 1; more++) {
 		memset(payload, 0, sizeof(payload));
-		put_be32(payload + 8, ISNS_ANSWER_MAX - 12);
-		start(&peer, (struct isns_visit_config){ 0 });
-		assert_int_equal(send_message(&peer, 0x8002, payload, ISNS_ANSWER_MAX + 4 * more),
-				 more ? -EFBIG : ISNS_VISIT_ASK);
-		isns_visit_free(peer.visit);
+		put_be32(payload + 8, ISNS_RESPONSE_BYTES_MAX - 12);
+		start(&peer, (struct isns_query_config){ 0 });
+		assert_int_equal(send_message(&peer, 0x8002, payload, ISNS_RESPONSE_BYTES_MAX + 4 * more),
+				 more ? -EFBIG : ISNS_QUERY_SEND);
+		isns_query_free(peer.query);
 	}
-	start(&peer, (struct isns_visit_config){ 0 });
+	start(&peer, (struct isns_query_config){ 0 });
 	for (uint16_t i = 0; i <= ISNS_PDUS_MAX; i++)
 		assert_int_equal(send_pdu(&peer, (uint16_t[]){ 1, 0x8002, 0, 0x4000, 1, i }, payload),
-				 i < ISNS_PDUS_MAX ? ISNS_VISIT_WAIT : -EFBIG);
-	isns_visit_free(peer.visit);
+				 i < ISNS_PDUS_MAX ? ISNS_QUERY_WAIT : -EFBIG);
+	isns_query_free(peer.query);
 }
 
 static void lists_are_bounded(void **state)
@@ -362,82 +362,82 @@ static void lists_are_bounded(void **state)
 		length = encode("0 0", payload);
 		for (size_t i = 0; i < ISNS_TARGETS_MAX + more; i++)
 			length += encode("32:" A, payload + length);
-		assert_int_equal(send_message(&peer, 0x8002, payload, length), more ? -EFBIG : ISNS_VISIT_ASK);
-		isns_visit_free(peer.visit);
+		assert_int_equal(send_message(&peer, 0x8002, payload, length), more ? -EFBIG : ISNS_QUERY_SEND);
+		isns_query_free(peer.query);
 	}
 	start_at_names(&peer);
-	answer(&peer, "0 0 32:" A);
+	respond(&peer, "0 0 32:" A);
 	length = encode("0 0", payload);
 	for (size_t i = 0; i <= ISNS_PORTALS_MAX; i++)
 		length += encode("49@::1 50=1 51=1", payload + length);
-	assert_int_equal(send_message(&peer, 0x8002, payload, length), ISNS_VISIT_FINISH);
-	found = isns_visit_take_targets(peer.visit);
+	assert_int_equal(send_message(&peer, 0x8002, payload, length), ISNS_QUERY_FINISH);
+	found = isns_query_take_targets(peer.query);
 	assert_int_equal(iscsi_discovery_summary(found)->records, ISNS_PORTALS_MAX);
 	iscsi_discovery_free(found);
-	isns_visit_free(peer.visit);
+	isns_query_free(peer.query);
 }
 
-static void a_walk_in_a_circle_ends(void **state)
+static void cyclic_node_enumeration_stops_at_limit(void **state)
 {
 	struct peer peer;
 
 	start_at_names(&peer);
-	answer(&peer, "11");
+	respond(&peer, "11");
 	for (size_t i = 0; i <= ISNS_NODES_MAX; i++)
-		assert_int_equal(answer(&peer, i % 2 ? "0 32:" A " 0 33=2" : "0 32:" B " 0 33=2"),
-				 i < ISNS_NODES_MAX ? ISNS_VISIT_ASK : -EFBIG);
-	isns_visit_free(peer.visit);
+		assert_int_equal(respond(&peer, i % 2 ? "0 32:" A " 0 33=2" : "0 32:" B " 0 33=2"),
+				 i < ISNS_NODES_MAX ? ISNS_QUERY_SEND : -EFBIG);
+	isns_query_free(peer.query);
 }
 
-static void news_may_come_on_a_visit(void **state)
+static void scn_during_query_is_acknowledged(void **state)
 {
 	struct peer peer;
 
 	start_at_names(&peer);
-	assert_int_equal(request(&peer, 8, "32:" ME " 35=8 32:" A), ISNS_VISIT_WAIT);
-	assert_non_null(strstr(peer.heard, ";8008 0 32:" ME ";"));
-	assert_true(isns_wire_take_news(peer.wire));
-	assert_int_equal(answer(&peer, "0"), ISNS_VISIT_FINISH);
-	isns_visit_free(peer.visit);
+	assert_int_equal(request(&peer, 8, "32:" ME " 35=8 32:" A), ISNS_QUERY_WAIT);
+	assert_non_null(strstr(peer.requests, ";8008 0 32:" ME ";"));
+	assert_true(isns_wire_take_scn(peer.wire));
+	assert_int_equal(respond(&peer, "0"), ISNS_QUERY_FINISH);
+	isns_query_free(peer.query);
 }
 
-static void a_listener_answers(void **state)
+static void listener_responds_to_esi_and_scn(void **state)
 {
 	struct peer peer = { .wire = isns_listener_new() };
 
 	assert_int_equal(request(&peer, 13, "1:" ME " 17=4000"), 0);
 	assert_int_equal(request(&peer, 14, "17=1"), 0);
-	assert_false(isns_wire_take_news(peer.wire));
+	assert_false(isns_wire_take_scn(peer.wire));
 	assert_int_equal(request(&peer, 8, "32:" ME " 35=8 32:" A), 0);
-	assert_true(isns_wire_take_news(peer.wire));
-	assert_false(isns_wire_take_news(peer.wire));
-	assert_string_equal(peer.heard, "800d 0 1:" ME " 17=4000;800e 15;8008 0 32:" ME ";");
-	assert_int_equal(answer(&peer, "0"), -EPROTO);
-	assert_int_equal(send_message(&peer, 8, payload, ISNS_NOTICE_MAX + 4), -EFBIG);
+	assert_true(isns_wire_take_scn(peer.wire));
+	assert_false(isns_wire_take_scn(peer.wire));
+	assert_string_equal(peer.requests, "800d 0 1:" ME " 17=4000;800e 15;8008 0 32:" ME ";");
+	assert_int_equal(respond(&peer, "0"), -EPROTO);
+	assert_int_equal(send_message(&peer, 8, payload, ISNS_REQUEST_BYTES_MAX + 4), -EFBIG);
 	isns_listener_free(peer.wire);
 }
 
-static void requests_are_bounded(void **state)
+static void server_requests_are_bounded(void **state)
 {
 	struct peer peer = { .wire = isns_listener_new() };
 
-	for (size_t i = 0; i <= ISNS_NOTICES_MAX; i++)
-		assert_int_equal(request(&peer, 8, "0"), i < ISNS_NOTICES_MAX ? 0 : -EFBIG);
+	for (size_t i = 0; i <= ISNS_SERVER_REQUESTS_MAX; i++)
+		assert_int_equal(request(&peer, 8, "0"), i < ISNS_SERVER_REQUESTS_MAX ? 0 : -EFBIG);
 	isns_listener_free(peer.wire);
 }
 
-static void leaving_ends_the_entity(void **state)
+static void leave_deregisters_entity(void **state)
 {
 	struct peer peer;
 
-	start(&peer, (struct isns_visit_config){ .leave = true });
-	assert_string_equal(peer.heard, "4 0 1:" ME ";");
-	assert_int_equal(answer(&peer, "0"), ISNS_VISIT_FINISH);
-	assert_null(isns_visit_take_targets(peer.visit));
-	isns_visit_free(peer.visit);
+	start(&peer, (struct isns_query_config){ .leave = true });
+	assert_string_equal(peer.requests, "4 0 1:" ME ";");
+	assert_int_equal(respond(&peer, "0"), ISNS_QUERY_FINISH);
+	assert_null(isns_query_take_targets(peer.query));
+	isns_query_free(peer.query);
 }
 
-static void the_port_is_3205(void **state)
+static void default_port_is_3205(void **state)
 {
 	static const struct {
 		const char *text;
@@ -457,10 +457,10 @@ int main(void)
 {
 	static const struct CMUnitTest others[] = {
 		cmocka_unit_test(headers_are_checked),      cmocka_unit_test(messages_are_bounded),
-		cmocka_unit_test(lists_are_bounded),        cmocka_unit_test(a_walk_in_a_circle_ends),
-		cmocka_unit_test(news_may_come_on_a_visit), cmocka_unit_test(a_listener_answers),
-		cmocka_unit_test(requests_are_bounded),     cmocka_unit_test(leaving_ends_the_entity),
-		cmocka_unit_test(the_port_is_3205),
+		cmocka_unit_test(lists_are_bounded),        cmocka_unit_test(cyclic_node_enumeration_stops_at_limit),
+		cmocka_unit_test(scn_during_query_is_acknowledged), cmocka_unit_test(listener_responds_to_esi_and_scn),
+		cmocka_unit_test(server_requests_are_bounded),     cmocka_unit_test(leave_deregisters_entity),
+		cmocka_unit_test(default_port_is_3205),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(others)] = { 0 };
 

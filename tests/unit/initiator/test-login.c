@@ -72,7 +72,7 @@ static struct iscsi_login_config discovery(void)
 	return config;
 }
 
-static struct iscsi_login_config by_security(void)
+static struct iscsi_login_config with_security_stage(void)
 {
 	struct iscsi_login_config config = plain();
 
@@ -108,16 +108,16 @@ static const struct row {
 	/* ---- stages ---- */
 	{ "one exchange is enough", plain, { MOVE(OPERATIONAL, FULL, NO_TEXT) },
 	  ISCSI_LOGIN_FINISH, NULL, 0 },
-	{ "without CHAP by way of the security stage", by_security,
+	{ "without CHAP by way of the security stage", with_security_stage,
 	  { MOVE(SECURITY, OPERATIONAL, TEXT_OF("AuthMethod=None")),
 	    MOVE(OPERATIONAL, FULL, NO_TEXT) }, ISCSI_LOGIN_FINISH, NULL, 0 },
-	{ "the security stage may take its time", by_security,
+	{ "the security stage may take its time", with_security_stage,
 	  { STAY(SECURITY, TEXT_OF("AuthMethod=None")), MOVE(SECURITY, OPERATIONAL, NO_TEXT),
 	    MOVE(OPERATIONAL, FULL, NO_TEXT) }, ISCSI_LOGIN_FINISH, NULL, 0 },
-	{ "CHAP is refused when None was offered", by_security,
+	{ "CHAP is refused when None was offered", with_security_stage,
 	  { STAY(SECURITY, TEXT_OF("AuthMethod=CHAP")) }, -EACCES, "was not offered",
 	  ISCSI_LOGIN_RETRY_NEVER },
-	{ "a security stage that was asked for is not skipped", by_security,
+	{ "a security stage that was asked for is not skipped", with_security_stage,
 	  { MOVE(OPERATIONAL, FULL, NO_TEXT) }, -EPROTO, "stage 1", ISCSI_LOGIN_RETRY_LATER },
 	{ "T=1 may be answered T=0 for a while", plain,
 	  { STAY(OPERATIONAL, TEXT_OF("MaxRecvDataSegmentLength=8192")), STAY(OPERATIONAL, NO_TEXT),
@@ -374,7 +374,7 @@ static int run(struct session *session, const struct iscsi_login_config *config,
 	return peer_run(&session->peer, session->login, config, replies, &session->fault);
 }
 
-static void the_first_request_is_complete(void **state)
+static void first_request_has_all_fields_and_keys(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -410,7 +410,7 @@ static void the_first_request_is_complete(void **state)
 	assert_null(peer_value(request, "X#NodeArchitecture"));
 }
 
-static void a_discovery_login_offers_only_what_counts(void **state)
+static void discovery_login_omits_irrelevant_keys(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = discovery();
@@ -425,7 +425,7 @@ static void a_discovery_login_offers_only_what_counts(void **state)
 	assert_null(peer_value(request, "InitialR2T"));
 }
 
-static void a_further_connection_offers_no_session_keys(void **state)
+static void added_connection_offers_no_session_keys(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = second_connection();
@@ -438,7 +438,7 @@ static void a_further_connection_offers_no_session_keys(void **state)
 	assert_null(peer_value(request, "ErrorRecoveryLevel"));
 }
 
-static void security_comes_before_the_offers(void **state)
+static void security_stage_precedes_operational_keys(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = optional_chap();
@@ -465,7 +465,7 @@ static void security_comes_before_the_offers(void **state)
 	assert_false(iscsi_login_negotiated(session->login)->mutual);
 }
 
-static void proposals_of_the_target_are_answered(void **state)
+static void keys_proposed_by_target_get_responses(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -502,7 +502,7 @@ static void session_keys_are_irrelevant_to_discovery(void **state)
 
 /* ---- negotiated results ---- */
 
-static void the_result_is_what_both_agreed(void **state)
+static void negotiated_parameters_are_reported(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -549,7 +549,7 @@ static void the_result_is_what_both_agreed(void **state)
 	assert_string_equal(result->target_alias, "Disk \xc3\xa9?");
 }
 
-static void a_silent_target_leaves_the_defaults(void **state)
+static void unnegotiated_keys_use_defaults(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_login_config config = plain();
@@ -577,7 +577,7 @@ static void a_silent_target_leaves_the_defaults(void **state)
 
 /* ---- limits ---- */
 
-static void a_target_without_end_is_given_up(void **state)
+static void endless_login_stops_at_request_limit(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -627,7 +627,7 @@ static void text_of_16384_bytes_is_the_limit(void **state)
 	assert_non_null(strstr(session->fault.text, "16384"));
 }
 
-static void a_long_answer_is_continued(void **state)
+static void long_request_text_is_split_with_c_bit(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -660,7 +660,7 @@ static void a_long_answer_is_continued(void **state)
 	assert_non_null(strstr(session->fault.text, "128 unknown"));
 }
 
-static void unknown_keys_count_whatever_they_say(void **state)
+static void unknown_key_limit_includes_rejected_keys(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -694,7 +694,7 @@ static void a_data_segment_has_at_most_8192_bytes(void **state)
 	}
 }
 
-static void other_pdus_are_refused(void **state)
+static void non_login_pdu_is_rejected(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -709,7 +709,7 @@ static void other_pdus_are_refused(void **state)
 	assert_non_null(strstr(session->fault.text, "NOP-In"));
 }
 
-static void session_number_0_at_the_end_is_refused(void **state)
+static void final_tsih_0_is_rejected(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_login_config config = plain();
@@ -724,7 +724,7 @@ static void session_number_0_at_the_end_is_refused(void **state)
 	assert_non_null(strstr(session->fault.text, "number 0"));
 }
 
-static void ahs_bytes_are_passed_over(void **state)
+static void ahs_is_skipped(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_login_config config = plain();
@@ -744,7 +744,7 @@ static void ahs_bytes_are_passed_over(void **state)
 
 /* ---- timeouts ---- */
 
-static void a_silent_target_times_out(void **state)
+static void missing_response_times_out(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -761,7 +761,7 @@ static void a_silent_target_times_out(void **state)
 	assert_int_equal(iscsi_login_deadline_ms(session->login), UINT64_MAX);
 }
 
-static void dripping_bytes_buy_no_time(void **state)
+static void partial_response_does_not_extend_deadline(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -775,7 +775,7 @@ static void dripping_bytes_buy_no_time(void **state)
 			 -ETIMEDOUT);
 }
 
-static void the_whole_login_has_a_limit_too(void **state)
+static void login_timeout_limits_whole_login(void **state)
 {
 	struct session *session = *state;
 	const struct iscsi_login_config config = plain();
@@ -795,7 +795,7 @@ static void the_whole_login_has_a_limit_too(void **state)
 
 /* ---- configurations ---- */
 
-static void wrong_configurations_do_not_start(void **state)
+static void invalid_configuration_returns_einval(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_login_config configs[11];
@@ -828,7 +828,7 @@ static void wrong_configurations_do_not_start(void **state)
 	assert_int_equal(iscsi_login_start(session->login, &configs[0], 0, NULL), ISCSI_LOGIN_SEND);
 }
 
-static void every_status_has_its_words(void **state)
+static void every_status_has_a_description(void **state)
 {
 	const char *unknown = iscsi_login_status_text(0xffff);
 
@@ -841,7 +841,7 @@ static void every_status_has_its_words(void **state)
 }
 
 /* Statuses that need different fixes have different causes, even if the errno is the same. */
-static void each_refusal_has_its_cause(void **state)
+static void each_login_status_maps_to_a_cause(void **state)
 {
 	static const struct {
 		uint16_t status;
@@ -875,7 +875,7 @@ static void each_refusal_has_its_cause(void **state)
 
 /* ---- redirects ---- */
 
-static void a_redirect_tells_where_and_how(void **state)
+static void redirect_reports_address_and_flags(void **state)
 {
 	struct session *session = *state;
 	struct iscsi_login_config config = plain();
@@ -909,7 +909,7 @@ static struct iscsi_login_redirect hop(uint16_t port, bool authenticated)
 					      .authenticated = authenticated };
 }
 
-static void eight_hops_are_the_limit(void **state)
+static void more_than_eight_redirects_return_eloop(void **state)
 {
 	const struct iscsi_address first = { .host = "h", .port = 100 };
 	struct iscsi_redirects redirects;
@@ -926,7 +926,7 @@ static void eight_hops_are_the_limit(void **state)
 	assert_int_equal(iscsi_redirects_follow(&redirects, &to, NULL), -ELOOP);
 }
 
-static void circles_are_seen(void **state)
+static void redirect_loop_is_detected(void **state)
 {
 	const struct iscsi_address first = { .host = "h", .port = 100 };
 	struct iscsi_redirects redirects;
@@ -941,7 +941,7 @@ static void circles_are_seen(void **state)
 	assert_non_null(strstr(fault.text, "circle"));
 }
 
-static void redirects_never_lead_away_from_authentication(void **state)
+static void redirect_never_downgrades_authentication(void **state)
 {
 	const struct iscsi_address first = { .host = "h", .port = 100 };
 	struct iscsi_redirects redirects;
@@ -964,32 +964,32 @@ static void redirects_never_lead_away_from_authentication(void **state)
 int main(void)
 {
 	static const struct CMUnitTest single[] = {
-		SESSION_TEST(the_first_request_is_complete),
-		SESSION_TEST(a_discovery_login_offers_only_what_counts),
-		SESSION_TEST(a_further_connection_offers_no_session_keys),
-		SESSION_TEST(security_comes_before_the_offers),
-		SESSION_TEST(proposals_of_the_target_are_answered),
+		SESSION_TEST(first_request_has_all_fields_and_keys),
+		SESSION_TEST(discovery_login_omits_irrelevant_keys),
+		SESSION_TEST(added_connection_offers_no_session_keys),
+		SESSION_TEST(security_stage_precedes_operational_keys),
+		SESSION_TEST(keys_proposed_by_target_get_responses),
 		SESSION_TEST(session_keys_are_irrelevant_to_discovery),
-		SESSION_TEST(the_result_is_what_both_agreed),
-		SESSION_TEST(a_silent_target_leaves_the_defaults),
-		SESSION_TEST(a_target_without_end_is_given_up),
+		SESSION_TEST(negotiated_parameters_are_reported),
+		SESSION_TEST(unnegotiated_keys_use_defaults),
+		SESSION_TEST(endless_login_stops_at_request_limit),
 		SESSION_TEST(text_of_16384_bytes_is_the_limit),
-		SESSION_TEST(a_long_answer_is_continued),
-		SESSION_TEST(unknown_keys_count_whatever_they_say),
+		SESSION_TEST(long_request_text_is_split_with_c_bit),
+		SESSION_TEST(unknown_key_limit_includes_rejected_keys),
 		SESSION_TEST(a_data_segment_has_at_most_8192_bytes),
-		SESSION_TEST(other_pdus_are_refused),
-		SESSION_TEST(session_number_0_at_the_end_is_refused),
-		SESSION_TEST(ahs_bytes_are_passed_over),
-		SESSION_TEST(a_silent_target_times_out),
-		SESSION_TEST(dripping_bytes_buy_no_time),
-		SESSION_TEST(the_whole_login_has_a_limit_too),
-		SESSION_TEST(wrong_configurations_do_not_start),
-		SESSION_TEST(a_redirect_tells_where_and_how),
-		cmocka_unit_test(every_status_has_its_words),
-		cmocka_unit_test(each_refusal_has_its_cause),
-		cmocka_unit_test(eight_hops_are_the_limit),
-		cmocka_unit_test(circles_are_seen),
-		cmocka_unit_test(redirects_never_lead_away_from_authentication),
+		SESSION_TEST(non_login_pdu_is_rejected),
+		SESSION_TEST(final_tsih_0_is_rejected),
+		SESSION_TEST(ahs_is_skipped),
+		SESSION_TEST(missing_response_times_out),
+		SESSION_TEST(partial_response_does_not_extend_deadline),
+		SESSION_TEST(login_timeout_limits_whole_login),
+		SESSION_TEST(invalid_configuration_returns_einval),
+		SESSION_TEST(redirect_reports_address_and_flags),
+		cmocka_unit_test(every_status_has_a_description),
+		cmocka_unit_test(each_login_status_maps_to_a_cause),
+		cmocka_unit_test(more_than_eight_redirects_return_eloop),
+		cmocka_unit_test(redirect_loop_is_detected),
+		cmocka_unit_test(redirect_never_downgrades_authentication),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(single)] = { 0 };
 

@@ -74,7 +74,7 @@ static void wire_names_are_not_folded(void **state)
 	assert_int_equal(iscsi_name_check("eui.02004567A425678D", NULL), 0);
 }
 
-static void names_of_targets_may_have_more(void **state)
+static void target_names_may_contain_underscores(void **state)
 {
 	char out[ISCSI_NAME_SIZE] = "";
 
@@ -128,7 +128,7 @@ static void a_long_host_name_is_refused(void **state)
 					    NULL), -EINVAL);
 }
 
-static void a_local_name_is_chance_alone(void **state)
+static void local_name_is_naa_3_from_random_bits(void **state)
 {
 	char out[ISCSI_NAME_SIZE];
 
@@ -213,7 +213,7 @@ static void equal_addresses_ignore_the_tag(void **state)
 	assert_false(iscsi_address_equal(&a, &b));
 }
 
-static void equal_addresses_may_be_written_otherwise(void **state)
+static void ipv6_addresses_are_compared_by_value(void **state)
 {
 	const struct iscsi_address a = { .host = "fd00:0::1", .port = 1 };
 	struct iscsi_address b = { .host = "fd00::1", .port = 1 };
@@ -226,7 +226,7 @@ static void equal_addresses_may_be_written_otherwise(void **state)
 	assert_false(iscsi_address_equal(&a, &b));
 }
 
-static void addresses_with_a_mistake_are_no_host_names(void **state)
+static void malformed_ip_address_is_not_a_host_name(void **state)
 {
 	static const char *const right[] = { "10.0.0.7", "san1", "7.example.org", "10.0.0.x7",
 					     "fd00::1", "fe80::1%eth0" };
@@ -247,7 +247,7 @@ static void addresses_with_a_mistake_are_no_host_names(void **state)
 	}
 }
 
-static void an_isid_has_random_and_slot(void **state)
+static void isid_contains_random_part_and_slot(void **state)
 {
 	const struct iscsi_isid isid = iscsi_isid_make(0xff123456, 0xabcd);
 	char text[ISCSI_ISID_TEXT_SIZE];
@@ -285,13 +285,13 @@ int main(void)
 {
 	static const struct CMUnitTest single[] = {
 		cmocka_unit_test(wire_names_are_not_folded),
-		cmocka_unit_test(names_of_targets_may_have_more),
+		cmocka_unit_test(target_names_may_contain_underscores),
 		cmocka_unit_test(a_long_host_name_is_refused),
-		cmocka_unit_test(a_local_name_is_chance_alone),
+		cmocka_unit_test(local_name_is_naa_3_from_random_bits),
 		cmocka_unit_test(equal_addresses_ignore_the_tag),
-		cmocka_unit_test(equal_addresses_may_be_written_otherwise),
-		cmocka_unit_test(addresses_with_a_mistake_are_no_host_names),
-		cmocka_unit_test(an_isid_has_random_and_slot),
+		cmocka_unit_test(ipv6_addresses_are_compared_by_value),
+		cmocka_unit_test(malformed_ip_address_is_not_a_host_name),
+		cmocka_unit_test(isid_contains_random_part_and_slot),
 		cmocka_unit_test(wrong_isids_are_refused),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(name_rows) + ARRAY_SIZE(host_rows) +

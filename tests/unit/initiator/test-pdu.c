@@ -225,7 +225,7 @@ static void count_up(uint8_t *bhs, uint8_t opcode, uint8_t flags)
 #define WORD(at) (BYTES(at) >> 16)
 #define SEGMENT (BYTES(5) >> 8)
 
-static void every_field_is_read_from_its_place(void **state)
+static void every_field_is_decoded_from_its_offset(void **state)
 {
 	uint8_t bhs[ISCSI_BHS_BYTES];
 	struct iscsi_scsi_response response;
@@ -454,7 +454,7 @@ static void a_wrong_opcode_is_refused(void **state)
 	}
 }
 
-static void only_opcodes_of_targets_are_framed(void **state)
+static void framing_accepts_only_target_opcodes(void **state)
 {
 	struct iscsi_frame frame;
 	uint8_t bhs[ISCSI_BHS_BYTES] = { 0 };
@@ -467,7 +467,7 @@ static void only_opcodes_of_targets_are_framed(void **state)
 	assert_int_equal(framed, 10 * 4); /* the upper two bits are not part of the opcode */
 }
 
-static void the_segment_has_its_limit(void **state)
+static void oversized_data_segment_is_rejected(void **state)
 {
 	struct iscsi_frame frame;
 	uint8_t bhs[ISCSI_BHS_BYTES] = { 0x25 };
@@ -480,7 +480,7 @@ static void the_segment_has_its_limit(void **state)
 	assert_int_equal(iscsi_frame_decode(&frame, bhs, 8191, NULL), -EPROTO);
 }
 
-static void sense_is_found_and_cut(void **state)
+static void sense_length_is_clamped_to_data(void **state)
 {
 	uint8_t data[20] = { 0, 18 };
 	const uint8_t *sense;
@@ -500,11 +500,11 @@ static void sense_is_found_and_cut(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[80] = {
-		cmocka_unit_test(every_field_is_read_from_its_place),
+		cmocka_unit_test(every_field_is_decoded_from_its_offset),
 		cmocka_unit_test(a_wrong_opcode_is_refused),
-		cmocka_unit_test(only_opcodes_of_targets_are_framed),
-		cmocka_unit_test(the_segment_has_its_limit),
-		cmocka_unit_test(sense_is_found_and_cut),
+		cmocka_unit_test(framing_accepts_only_target_opcodes),
+		cmocka_unit_test(oversized_data_segment_is_rejected),
+		cmocka_unit_test(sense_length_is_clamped_to_data),
 	};
 	size_t count = 5;
 

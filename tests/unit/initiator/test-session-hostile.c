@@ -20,7 +20,7 @@ struct scene {
 
 struct row {
 	const char *name;
-	void (*say)(struct scene *scene);
+	void (*send_pdus)(struct scene *scene);
 	int result;
 };
 
@@ -57,7 +57,7 @@ static void unsent_task(struct scene *scene)
 	peer_response(scene->peer, (struct peer_response){ .itt = scene->unsent });
 }
 
-static void answered_twice(struct scene *scene)
+static void duplicate_response(struct scene *scene)
 {
 	peer_response(scene->peer, (struct peer_response){ .itt = scene->none });
 	peer_response(scene->peer, (struct peer_response){ .itt = scene->none });
@@ -89,7 +89,7 @@ static void data_with_a_hole(struct scene *scene)
 	data(scene, scene->read, 0, 512, 512);
 }
 
-static void data_again(struct scene *scene)
+static void overlapping_data(struct scene *scene)
 {
 	data(scene, scene->read, 0, 0, 512);
 	data(scene, scene->read, 1, 0, 512);
@@ -142,7 +142,7 @@ static void raw(struct scene *scene, uint8_t opcode, uint8_t flags, uint32_t itt
 	uint8_t bhs[ISCSI_BHS_BYTES];
 
 	peer_begin(scene->peer, bhs, (enum iscsi_opcode)opcode, flags, itt);
-	peer_say(scene->peer, bhs, buffer, bytes);
+	peer_queue_pdu(scene->peer, bhs, buffer, bytes);
 }
 
 static void unknown_opcode(struct scene *scene)
@@ -245,12 +245,12 @@ static void r2t_that_overflows(struct scene *scene)
 	peer_r2t(scene->peer, scene->write, 1, 0, 0xffffff00, 0x200);
 }
 
-static void r2t_elsewhere(struct scene *scene)
+static void r2t_wrong_offset(struct scene *scene)
 {
 	peer_r2t(scene->peer, scene->write, 1, 0, 8193, 512);
 }
 
-static void r2t_for_what_was_sent(struct scene *scene)
+static void r2t_for_immediate_data(struct scene *scene)
 {
 	peer_r2t(scene->peer, scene->write, 1, 0, 0, 8192);
 }
@@ -286,17 +286,17 @@ static void logout_without_request(struct scene *scene)
 	peer_logout_response(scene->peer, 0x0001fff2, 0);
 }
 
-static void management_of_another_kind(struct scene *scene)
+static void tmf_response_for_command(struct scene *scene)
 {
 	peer_task_response(scene->peer, scene->none, 0);
 }
 
-static void management_without_request(struct scene *scene)
+static void tmf_response_without_request(struct scene *scene)
 {
 	peer_task_response(scene->peer, 0x0001fff1, 0);
 }
 
-static void management_not_sent_yet(struct scene *scene)
+static void tmf_response_before_request(struct scene *scene)
 {
 	struct iovec iov[ISCSI_SESSION_IOV_MIN];
 	size_t bytes;
@@ -332,13 +332,13 @@ static const struct row rows[] = {
 	{ "an answer with an index never used", index_never_used, -EPROTO },
 	{ "an answer with the reserved tag", reserved_itt, -EPROTO },
 	{ "an answer to a command that is not sent", unsent_task, -EPROTO },
-	{ "a second answer", answered_twice, -EPROTO },
+	{ "a second answer", duplicate_response, -EPROTO },
 	{ "read data for a write", data_for_a_write, -EPROTO },
 	{ "read data for a command without data", data_for_no_data, -EPROTO },
 	{ "a DataSN that is too high", wrong_data_sn, -EPROTO },
 	{ "a DataSN again", repeated_data_sn, -EPROTO },
 	{ "read data behind a hole", data_with_a_hole, -EPROTO },
-	{ "read data for the same place again", data_again, -EPROTO },
+	{ "read data for the same place again", overlapping_data, -EPROTO },
 	{ "read data beyond the end", too_much_data, -EPROTO },
 	{ "read data beyond the end in the second PDU", too_much_in_two, -EPROTO },
 	{ "read data up to the end", just_enough_in_two, 0 },
@@ -363,17 +363,17 @@ static const struct row rows[] = {
 	{ "an R2T up to the end", r2t_at_the_end, 0 },
 	{ "an R2T beyond the burst", r2t_beyond_the_burst, -EPROTO },
 	{ "an R2T that overflows", r2t_that_overflows, -EPROTO },
-	{ "an R2T for another place", r2t_elsewhere, -EPROTO },
-	{ "an R2T for immediate data", r2t_for_what_was_sent, -EPROTO },
+	{ "an R2T for another place", r2t_wrong_offset, -EPROTO },
+	{ "an R2T for immediate data", r2t_for_immediate_data, -EPROTO },
 	{ "a gap of R2TSN", r2t_sn_gap, -EPROTO },
 	{ "more R2Ts than agreed", two_r2ts, -EPROTO },
 	{ "an R2T with data", r2t_with_data, -EPROTO },
 	{ "a pong without a ping", pong_without_ping, -EPROTO },
 	{ "a NOP-In with both tags", nop_with_both_tags, -EPROTO },
 	{ "a logout nobody asked for", logout_without_request, -EPROTO },
-	{ "a management answer for a task", management_of_another_kind, -EPROTO },
-	{ "a management answer that is too late", management_without_request, 0 },
-	{ "a management answer that is too early", management_not_sent_yet, -EPROTO },
+	{ "a management answer for a task", tmf_response_for_command, -EPROTO },
+	{ "a management answer that is too late", tmf_response_without_request, 0 },
+	{ "a management answer that is too early", tmf_response_before_request, -EPROTO },
 	{ "a reserved asynchronous event", reserved_async, -EPROTO },
 	{ "a Reject without the rejected header", short_reject, -EPROTO },
 	{ "a Reject of a command that is not sent", reject_of_an_unsent_task, 0 },
@@ -404,7 +404,7 @@ static void check_row(void **state)
 		struct iscsi_lost lost;
 		unsigned int tasks = 0;
 
-		row->say(&scene);
+		row->send_pdus(&scene);
 		assert_int_equal(peer_deliver_as(scene.peer, piece, false), row->result);
 		assert_int_equal(scene.peer->fault.code, row->result);
 		assert_int_equal(scene.peer->fault.text[0] != 0, row->result < 0);
@@ -419,7 +419,7 @@ static void check_row(void **state)
 
 /* ---- valid Reject and Asynchronous Message PDUs ---- */
 
-static void a_rejected_command_ends_its_task(void **state)
+static void rejected_command_completes_its_task(void **state)
 {
 	struct scene scene = open_scene();
 
@@ -449,7 +449,7 @@ static void a_rejected_data_out_is_reported(void **state)
 	peer_free(scene.peer);
 }
 
-static void a_rejected_reset_is_an_answer(void **state)
+static void rejected_reset_completes_as_rejected(void **state)
 {
 	struct scene scene = open_scene();
 
@@ -463,7 +463,7 @@ static void a_rejected_reset_is_an_answer(void **state)
 	peer_free(scene.peer);
 }
 
-static void async_messages_are_passed_on(void **state)
+static void async_messages_become_events(void **state)
 {
 	static const uint8_t sense[20] = { 0, 18, 0x70, 0, 6, 0, 0, 0, 0, 10, 0, 0, 0, 0, 0x2a, 9 };
 	struct scene scene = open_scene();
@@ -497,9 +497,9 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_rejected_command_ends_its_task);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(rejected_command_completes_its_task);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_rejected_data_out_is_reported);
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(a_rejected_reset_is_an_answer);
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(async_messages_are_passed_on);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(rejected_reset_completes_as_rejected);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(async_messages_become_events);
 	return cmocka_run_group_tests_name("iscsi session: hostile targets", tests, NULL, NULL);
 }

@@ -34,7 +34,7 @@ static struct peer *peer_with(bool header_digest, bool data_digest)
 }
 
 /* Interleave three tasks: Data-In with status, Data-In and then a SCSI Response, and sense data. */
-static void say_everything(struct peer *peer, const uint32_t task[3])
+static void queue_mixed_responses(struct peer *peer, const uint32_t task[3])
 {
 	static const uint8_t sense[] = { 0x70, 0, 5, 0, 0, 0, 0, 10, 0, 0, 0, 0, 0x24, 0, 0, 0, 0, 0 };
 
@@ -50,18 +50,18 @@ static void say_everything(struct peer *peer, const uint32_t task[3])
 						    .sense_bytes = sizeof(sense) });
 }
 
-static void check_everything(const struct peer *peer)
+static void check_mixed_responses(const struct peer *peer)
 {
 	assert_int_equal(peer->event_count, 3);
 	assert_int_equal((intptr_t)peer->events[0].task.cookie, 2);
-	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[0].task.transferred_bytes, 40);
 	assert_int_equal((intptr_t)peer->events[1].task.cookie, 1);
-	assert_int_equal(peer->events[1].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[1].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[1].task.transferred_bytes, 100);
 	assert_null(peer->events[1].task.sense);
 	assert_int_equal((intptr_t)peer->events[2].task.cookie, 3);
-	assert_int_equal(peer->events[2].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[2].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[2].task.status, 2);
 	assert_int_equal(peer->events[2].task.transferred_bytes, 0);
 	assert_int_equal(peer->events[2].task.residual.underflow_bytes, 64);
@@ -72,7 +72,7 @@ static void check_everything(const struct peer *peer)
 	assert_int_equal(iscsi_session_outstanding(peer->session), 0);
 }
 
-static void run_everything(bool header_digest, bool data_digest, size_t piece, size_t first)
+static void run_mixed_responses(bool header_digest, bool data_digest, size_t piece, size_t first)
 {
 	struct peer *peer = peer_with(header_digest, data_digest);
 	uint32_t task[3];
@@ -82,28 +82,28 @@ static void run_everything(bool header_digest, bool data_digest, size_t piece, s
 	task[1] = peer_submit(peer, ISCSI_DIRECTION_READ, buffer + 1000, 40, (void *)2);
 	task[2] = peer_submit(peer, ISCSI_DIRECTION_READ, buffer + 1500, 64, (void *)3);
 	peer_flush(peer);
-	say_everything(peer, task);
+	queue_mixed_responses(peer, task);
 	if (first > 0) {
-		assert_int_equal(peer_give(peer, peer->stream, first), 0);
+		assert_int_equal(peer_deliver_chunk(peer, peer->stream, first), 0);
 		peer->delivered_bytes = first;
 	}
 	assert_int_equal(peer_deliver_as(peer, piece, false), 0);
-	check_everything(peer);
+	check_mixed_responses(peer);
 	peer_free(peer);
 }
 
-static void any_piece_size_will_do(void **state)
+static void responses_are_parsed_with_any_chunk_size(void **state)
 {
 	for (int digests = 0; digests < 4; digests++)
 		for (size_t piece = 1; piece < 200; piece++)
-			run_everything(digests & 1, digests & 2, piece, 0);
+			run_mixed_responses(digests & 1, digests & 2, piece, 0);
 }
 
-static void any_cut_in_two_will_do(void **state)
+static void responses_are_parsed_with_any_split_point(void **state)
 {
 	for (int digests = 0; digests < 4; digests++)
 		for (size_t first = 1; first < 480; first++)
-			run_everything(digests & 1, digests & 2, SIZE_MAX, first);
+			run_mixed_responses(digests & 1, digests & 2, SIZE_MAX, first);
 }
 
 /* One large read in four PDUs into several buffers, either copied or received directly. */
@@ -129,13 +129,13 @@ static void run_large(bool digests, size_t piece, bool direct)
 					   .status = i == 3 });
 	assert_int_equal(peer_deliver_as(peer, piece, direct), 0);
 	assert_int_equal(peer->event_count, 1);
-	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[0].task.transferred_bytes, 200000);
 	assert_memory_equal(buffer, payload, 200000);
 	peer_free(peer);
 }
 
-static void large_reads_go_straight_to_their_place(void **state)
+static void large_read_fills_scattered_buffers(void **state)
 {
 	const size_t pieces[] = { 999, 4096, 16384, 50048, 65536, 100000, SIZE_MAX };
 
@@ -144,7 +144,7 @@ static void large_reads_go_straight_to_their_place(void **state)
 			run_large(how & 1, pieces[i], how & 2);
 }
 
-static void direct_is_offered_for_large_pieces_only(void **state)
+static void direct_receive_needs_minimum_length(void **state)
 {
 	struct peer *peer = peer_with(false, false);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 50000, NULL);
@@ -155,11 +155,11 @@ static void direct_is_offered_for_large_pieces_only(void **state)
 	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = payload, .bytes = 50000,
 						  .status = true });
 	assert_int_equal(iscsi_session_direct(peer->session, iov, 2, &bytes), 0);
-	peer_give(peer, peer->stream, 48 + 50000 - ISCSI_DIRECT_BYTES_MIN);
+	peer_deliver_chunk(peer, peer->stream, 48 + 50000 - ISCSI_DIRECT_BYTES_MIN);
 	assert_int_equal(iscsi_session_direct(peer->session, iov, 2, &bytes), 1);
 	assert_int_equal(bytes, ISCSI_DIRECT_BYTES_MIN);
 	assert_ptr_equal(iov[0].iov_base, buffer + 50000 - ISCSI_DIRECT_BYTES_MIN);
-	peer_give(peer, peer->stream + 48 + 50000 - ISCSI_DIRECT_BYTES_MIN, 1);
+	peer_deliver_chunk(peer, peer->stream + 48 + 50000 - ISCSI_DIRECT_BYTES_MIN, 1);
 	assert_int_equal(iscsi_session_direct(peer->session, iov, 2, &bytes), 0);
 	assert_int_equal(bytes, 0);
 	peer_free(peer);
@@ -210,7 +210,7 @@ static void check_damage(void **state)
 	}
 }
 
-static void damaged_data_waits_for_the_status(void **state)
+static void data_digest_error_is_reported_with_status(void **state)
 {
 	struct peer *peer = peer_with(false, true);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 80, NULL);
@@ -229,7 +229,7 @@ static void damaged_data_waits_for_the_status(void **state)
 	peer_free(peer);
 }
 
-static void damaged_sense_ends_the_connection(void **state)
+static void digest_error_in_sense_fails_connection(void **state)
 {
 	struct peer *peer = peer_with(false, true);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
@@ -253,15 +253,15 @@ struct residual_row {
 };
 
 static const struct residual_row residuals[] = {
-	{ "all of it", 512, 0, 0, 0, ISCSI_OUTCOME_ANSWERED, 512 },
-	{ "less, and said so", 100, 2, 412, 0, ISCSI_OUTCOME_ANSWERED, 100 },
-	{ "nothing, and said so", 0, 2, 512, 0, ISCSI_OUTCOME_ANSWERED, 0 },
+	{ "all of it", 512, 0, 0, 0, ISCSI_OUTCOME_STATUS, 512 },
+	{ "less, and said so", 100, 2, 412, 0, ISCSI_OUTCOME_STATUS, 100 },
+	{ "nothing, and said so", 0, 2, 512, 0, ISCSI_OUTCOME_STATUS, 0 },
 	{ "one byte less than said", 99, 2, 412, 0, ISCSI_OUTCOME_DATA_MISSING, 99 },
 	{ "less, and not said", 511, 0, 0, 0, ISCSI_OUTCOME_DATA_MISSING, 511 },
 	{ "a count without its flag is nothing", 100, 0, 412, 0, ISCSI_OUTCOME_DATA_MISSING, 100 },
-	{ "less with an error is no news", 0, 0, 0, 2, ISCSI_OUTCOME_ANSWERED, 0 },
-	{ "the unit had more", 512, 4, 7, 0, ISCSI_OUTCOME_ANSWERED, 512 },
-	{ "more sent than is said to be there", 512, 2, 12, 0, ISCSI_OUTCOME_ANSWERED, 500 },
+	{ "less with an error is no news", 0, 0, 0, 2, ISCSI_OUTCOME_STATUS, 0 },
+	{ "the unit had more", 512, 4, 7, 0, ISCSI_OUTCOME_STATUS, 512 },
+	{ "more sent than is said to be there", 512, 2, 12, 0, ISCSI_OUTCOME_STATUS, 500 },
 };
 
 static void check_residual(void **state)
@@ -285,7 +285,7 @@ static void check_residual(void **state)
 	peer_free(peer);
 }
 
-static void long_sense_is_cut(void **state)
+static void long_sense_is_truncated(void **state)
 {
 	struct peer *peer = peer_with(false, true);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
@@ -299,7 +299,7 @@ static void long_sense_is_cut(void **state)
 	peer_free(peer);
 }
 
-static void target_failure_is_not_a_status(void **state)
+static void target_failure_has_separate_outcome(void **state)
 {
 	struct peer *peer = peer_with(false, false);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 512, NULL);
@@ -312,7 +312,7 @@ static void target_failure_is_not_a_status(void **state)
 	peer_free(peer);
 }
 
-static void ahs_of_a_target_is_passed_over(void **state)
+static void ahs_from_target_is_skipped(void **state)
 {
 	for (int digests = 0; digests < 2; digests++)
 		for (size_t piece = 1; piece < 200; piece++) {
@@ -323,7 +323,7 @@ static void ahs_of_a_target_is_passed_over(void **state)
 
 			peer_flush(peer);
 			peer_begin(peer, bhs, ISCSI_OPCODE_SCSI_RESPONSE, 0x80, task);
-			peer_say_ahs(peer, bhs, payload, 64, payload, 9);
+			peer_queue_pdu_ahs(peer, bhs, payload, 64, payload, 9);
 			assert_int_equal(peer_deliver_as(peer, piece, false), 0);
 			assert_int_equal(peer->event_count, 1);
 			peer_free(peer);
@@ -333,15 +333,15 @@ static void ahs_of_a_target_is_passed_over(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[64] = {
-		cmocka_unit_test(any_piece_size_will_do),
-		cmocka_unit_test(any_cut_in_two_will_do),
-		cmocka_unit_test(large_reads_go_straight_to_their_place),
-		cmocka_unit_test(direct_is_offered_for_large_pieces_only),
-		cmocka_unit_test(damaged_data_waits_for_the_status),
-		cmocka_unit_test(damaged_sense_ends_the_connection),
-		cmocka_unit_test(long_sense_is_cut),
-		cmocka_unit_test(target_failure_is_not_a_status),
-		cmocka_unit_test(ahs_of_a_target_is_passed_over),
+		cmocka_unit_test(responses_are_parsed_with_any_chunk_size),
+		cmocka_unit_test(responses_are_parsed_with_any_split_point),
+		cmocka_unit_test(large_read_fills_scattered_buffers),
+		cmocka_unit_test(direct_receive_needs_minimum_length),
+		cmocka_unit_test(data_digest_error_is_reported_with_status),
+		cmocka_unit_test(digest_error_in_sense_fails_connection),
+		cmocka_unit_test(long_sense_is_truncated),
+		cmocka_unit_test(target_failure_has_separate_outcome),
+		cmocka_unit_test(ahs_from_target_is_skipped),
 	};
 	size_t count = 9;
 

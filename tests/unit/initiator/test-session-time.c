@@ -53,7 +53,7 @@ static uint32_t submit_at(struct peer *peer, uint64_t lun, uint64_t deadline_ms,
 
 /* ---- pings and connection timeouts ---- */
 
-static void an_idle_session_pings_and_lives(void **state)
+static void idle_session_pings_after_nop_interval(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -77,7 +77,7 @@ static void an_idle_session_pings_and_lives(void **state)
 	peer_free(peer);
 }
 
-static void an_unanswered_ping_is_death(void **state)
+static void missing_ping_reply_fails_session(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -91,7 +91,7 @@ static void an_unanswered_ping_is_death(void **state)
 	peer_free(peer);
 }
 
-static void a_waiting_task_brings_the_ping_forward(void **state)
+static void outstanding_task_triggers_earlier_ping(void **state)
 {
 	struct peer *peer = new_peer();
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 512, NULL);
@@ -108,7 +108,7 @@ static void a_waiting_task_brings_the_ping_forward(void **state)
 	/* A partial PDU also shows that the connection is alive. */
 	peer_data_in(peer, (struct peer_data_in){ .itt = task, .data = buffer, .bytes = 512,
 						  .status = true });
-	assert_int_equal(peer_give(peer, peer->stream, 100), 0);
+	assert_int_equal(peer_deliver_chunk(peer, peer->stream, 100), 0);
 	assert_int_equal(peer_tick(peer, 12900), 0);
 	assert_int_equal(deadline(peer), 13900);
 	assert_int_equal(peer_tick(peer, 13899), 0);
@@ -116,7 +116,7 @@ static void a_waiting_task_brings_the_ping_forward(void **state)
 	peer_free(peer);
 }
 
-static void a_slow_task_lives_while_pings_are_answered(void **state)
+static void slow_task_survives_while_pings_succeed(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -135,7 +135,7 @@ static void a_slow_task_lives_while_pings_are_answered(void **state)
 	peer_free(peer);
 }
 
-static void pings_of_the_target_are_answered(void **state)
+static void target_ping_gets_nop_out_reply(void **state)
 {
 	struct peer *peer = new_peer();
 	const struct peer_pdu *answer;
@@ -170,13 +170,13 @@ static void a_flood_of_pings_is_refused(void **state)
 	peer_free(peer);
 }
 
-static void new_timers_hold_at_once(void **state)
+static void timer_change_applies_immediately(void **state)
 {
 	struct peer *peer = new_peer();
 
 	peer_submit(peer, ISCSI_DIRECTION_READ, buffer, 512, NULL);
 	assert_int_equal(peer_tick(peer, 10000), 0);
-	iscsi_session_retime(peer->session, &(struct iscsi_session_timers){ 100, 1000, 1000 });
+	iscsi_session_set_timers(peer->session, &(struct iscsi_session_timers){ 100, 1000, 1000 });
 	assert_int_equal(deadline(peer), 0);
 	assert_int_equal(peer_tick(peer, 10099), 0);
 	assert_int_equal(peer_tick(peer, 10100), -ETIMEDOUT);
@@ -185,7 +185,7 @@ static void new_timers_hold_at_once(void **state)
 
 /* ---- deadlines ---- */
 
-static void deadlines_come_in_order_of_time(void **state)
+static void task_timeouts_fire_in_deadline_order(void **state)
 {
 	const struct {
 		uint64_t deadline_ms;
@@ -210,7 +210,7 @@ static void deadlines_come_in_order_of_time(void **state)
 	peer_free(peer);
 }
 
-static void a_deadline_is_exact(void **state)
+static void task_timeout_fires_once_at_deadline(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -224,7 +224,7 @@ static void a_deadline_is_exact(void **state)
 	peer_free(peer);
 }
 
-static void an_ended_task_has_no_deadline(void **state)
+static void completed_task_does_not_time_out(void **state)
 {
 	struct peer *peer = new_peer();
 	uint32_t tasks[3];
@@ -259,7 +259,7 @@ static struct peer *aborting(uint32_t *task, void *cookie)
 	return peer;
 }
 
-static void an_abort_names_its_task(void **state)
+static void abort_request_references_its_task(void **state)
 {
 	uint32_t task;
 	struct peer *peer = aborting(&task, NULL);
@@ -317,7 +317,7 @@ static void check_abort(void **state)
 	peer_free(peer);
 }
 
-static void a_status_before_the_abort_wins(void **state)
+static void status_before_abort_response_completes_task(void **state)
 {
 	uint32_t task;
 	struct peer *peer = aborting(&task, NULL);
@@ -327,12 +327,12 @@ static void a_status_before_the_abort_wins(void **state)
 			   ISCSI_TASK_ANSWER_NO_TASK);
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
-	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[0].task.status, 8);
 	peer_free(peer);
 }
 
-static void a_silent_abort_is_reported(void **state)
+static void abort_without_response_times_out(void **state)
 {
 	uint32_t task;
 	struct peer *peer = aborting(&task, NULL);
@@ -361,7 +361,7 @@ static void a_silent_abort_is_reported(void **state)
 	peer_free(peer);
 }
 
-static void aborts_go_one_at_a_time(void **state)
+static void aborts_are_sent_one_at_a_time(void **state)
 {
 	struct peer *peer = new_peer();
 	uint32_t tasks[4];
@@ -396,7 +396,7 @@ static int reset_lun(struct peer *peer)
 	return iscsi_session_manage(peer->session, ISCSI_TASK_LUN_RESET, 1, 1000, NULL);
 }
 
-static void a_lun_reset_ends_the_tasks_of_the_lun(void **state)
+static void lun_reset_aborts_only_earlier_tasks_of_lun(void **state)
 {
 	struct peer *peer = new_peer();
 	int cookie;
@@ -422,12 +422,12 @@ static void a_lun_reset_ends_the_tasks_of_the_lun(void **state)
 	assert_int_equal(peer->events[2].kind, ISCSI_EVENT_MANAGEMENT_DONE);
 	assert_ptr_equal(peer->events[2].management.cookie, &cookie);
 	assert_int_equal((intptr_t)peer->events[3].task.cookie, 9);
-	assert_int_equal(peer->events[3].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[3].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(iscsi_session_outstanding(peer->session), 2);
 	peer_free(peer);
 }
 
-static void a_target_reset_ends_all_tasks(void **state)
+static void target_reset_aborts_all_tasks(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -442,7 +442,7 @@ static void a_target_reset_ends_all_tasks(void **state)
 	peer_free(peer);
 }
 
-static void a_refused_reset_ends_nothing(void **state)
+static void unsupported_reset_aborts_no_task(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -457,7 +457,7 @@ static void a_refused_reset_ends_nothing(void **state)
 	peer_free(peer);
 }
 
-static void a_reset_has_a_time_limit_of_its_own(void **state)
+static void reset_uses_separate_timeout(void **state)
 {
 	struct peer *peer = new_peer();
 
@@ -493,7 +493,7 @@ static void resets_queue_up_to_a_limit(void **state)
 	peer_free(peer);
 }
 
-static void a_reset_withdraws_data_that_waits(void **state)
+static void reset_cancels_pending_data_out(void **state)
 {
 	struct peer *peer = new_peer();
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, buffer, 65536, NULL);
@@ -520,7 +520,7 @@ static void a_reset_withdraws_data_that_waits(void **state)
 
 /* ---- logout ---- */
 
-static void a_logout_ends_in_an_event(void **state)
+static void logout_response_raises_event(void **state)
 {
 	struct peer *peer = new_peer();
 	const struct peer_pdu *pdu;
@@ -541,12 +541,12 @@ static void a_logout_ends_in_an_event(void **state)
 	peer_free(peer);
 }
 
-static void a_silent_logout_is_given_up(void **state)
+static void logout_without_response_times_out(void **state)
 {
 	struct peer *peer = new_peer();
 	const struct iscsi_session_timers timers = { 60000, 5000, 2000 };
 
-	iscsi_session_retime(peer->session, &timers);
+	iscsi_session_set_timers(peer->session, &timers);
 	iscsi_session_logout(peer->session, ISCSI_LOGOUT_CLOSE_SESSION);
 	peer_flush(peer);
 	assert_int_equal(peer_tick(peer, 10000), 0);
@@ -559,28 +559,28 @@ static void a_silent_logout_is_given_up(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[40] = {
-		cmocka_unit_test(an_idle_session_pings_and_lives),
-		cmocka_unit_test(an_unanswered_ping_is_death),
-		cmocka_unit_test(a_waiting_task_brings_the_ping_forward),
-		cmocka_unit_test(a_slow_task_lives_while_pings_are_answered),
-		cmocka_unit_test(pings_of_the_target_are_answered),
+		cmocka_unit_test(idle_session_pings_after_nop_interval),
+		cmocka_unit_test(missing_ping_reply_fails_session),
+		cmocka_unit_test(outstanding_task_triggers_earlier_ping),
+		cmocka_unit_test(slow_task_survives_while_pings_succeed),
+		cmocka_unit_test(target_ping_gets_nop_out_reply),
 		cmocka_unit_test(a_flood_of_pings_is_refused),
-		cmocka_unit_test(new_timers_hold_at_once),
-		cmocka_unit_test(deadlines_come_in_order_of_time),
-		cmocka_unit_test(a_deadline_is_exact),
-		cmocka_unit_test(an_ended_task_has_no_deadline),
-		cmocka_unit_test(an_abort_names_its_task),
-		cmocka_unit_test(a_status_before_the_abort_wins),
-		cmocka_unit_test(a_silent_abort_is_reported),
-		cmocka_unit_test(aborts_go_one_at_a_time),
-		cmocka_unit_test(a_lun_reset_ends_the_tasks_of_the_lun),
-		cmocka_unit_test(a_target_reset_ends_all_tasks),
-		cmocka_unit_test(a_refused_reset_ends_nothing),
-		cmocka_unit_test(a_reset_has_a_time_limit_of_its_own),
+		cmocka_unit_test(timer_change_applies_immediately),
+		cmocka_unit_test(task_timeouts_fire_in_deadline_order),
+		cmocka_unit_test(task_timeout_fires_once_at_deadline),
+		cmocka_unit_test(completed_task_does_not_time_out),
+		cmocka_unit_test(abort_request_references_its_task),
+		cmocka_unit_test(status_before_abort_response_completes_task),
+		cmocka_unit_test(abort_without_response_times_out),
+		cmocka_unit_test(aborts_are_sent_one_at_a_time),
+		cmocka_unit_test(lun_reset_aborts_only_earlier_tasks_of_lun),
+		cmocka_unit_test(target_reset_aborts_all_tasks),
+		cmocka_unit_test(unsupported_reset_aborts_no_task),
+		cmocka_unit_test(reset_uses_separate_timeout),
 		cmocka_unit_test(resets_queue_up_to_a_limit),
-		cmocka_unit_test(a_reset_withdraws_data_that_waits),
-		cmocka_unit_test(a_logout_ends_in_an_event),
-		cmocka_unit_test(a_silent_logout_is_given_up),
+		cmocka_unit_test(reset_cancels_pending_data_out),
+		cmocka_unit_test(logout_response_raises_event),
+		cmocka_unit_test(logout_without_response_times_out),
 	};
 	size_t count = 0;
 

@@ -33,10 +33,10 @@ static struct peer *new_peer(const struct iscsi_parameters *parameters, bool dig
 
 /* ---- the command PDU ---- */
 
-static void a_command_is_laid_out_as_by_the_encoder(void **state)
+static void command_pdu_matches_encoder_output(void **state)
 {
 	const uint32_t lengths[] = { 1, 6, 10, 12, 15, 16, 17, 19, 20, 32 };
-	uint8_t cdb[32], wanted[ISCSI_COMMAND_BYTES_MAX];
+	uint8_t cdb[32], expected[ISCSI_COMMAND_BYTES_MAX];
 
 	for (size_t i = 0; i < sizeof(cdb); i++)
 		cdb[i] = (uint8_t)(0xa0 + i);
@@ -54,19 +54,19 @@ static void a_command_is_laid_out_as_by_the_encoder(void **state)
 		assert_int_equal(iscsi_session_submit(peer->session, &command, &task), 0);
 		peer_flush(peer);
 		length = iscsi_scsi_command_encode(
-			wanted, &(struct iscsi_scsi_command){
+			expected, &(struct iscsi_scsi_command){
 					.final = true, .read = true,
 					.attribute = ISCSI_ATTRIBUTE_ORDERED, .lun = command.lun,
 					.itt = task, .expected_bytes = 4096, .cmd_sn = 1,
 					.exp_stat_sn = 100, .cdb = cdb, .cdb_bytes = lengths[i] });
 		assert_int_equal(peer->pdu_count, 1);
 		assert_int_equal(peer->sent_bytes, length + 4);
-		assert_memory_equal(peer->sent, wanted, length);
+		assert_memory_equal(peer->sent, expected, length);
 		peer_free(peer);
 	}
 }
 
-static void commands_are_numbered_and_acknowledge(void **state)
+static void commands_advance_cmd_sn_and_exp_stat_sn(void **state)
 {
 	struct peer *peer = new_peer(NULL, false);
 	const uint32_t first = peer_submit(peer, ISCSI_DIRECTION_NONE, NULL, 0, NULL);
@@ -83,7 +83,7 @@ static void commands_are_numbered_and_acknowledge(void **state)
 	peer_free(peer);
 }
 
-static void an_itt_is_not_used_again_at_once(void **state)
+static void itt_is_not_reused_immediately(void **state)
 {
 	struct peer *peer = new_peer(NULL, false);
 	uint32_t last = ISCSI_TAG_NONE;
@@ -175,7 +175,7 @@ static void the_window_wraps_around(void **state)
 	peer_free(peer);
 }
 
-static void slots_limit_the_room(void **state)
+static void slot_count_limits_outstanding_commands(void **state)
 {
 	struct iscsi_session_config config = peer_config();
 	struct iscsi_negotiated negotiated = peer_negotiated();
@@ -199,7 +199,7 @@ struct write_row {
 	const char *name;
 	bool immediate, initial_r2t;
 	uint32_t bytes, first_burst, segment, burst;
-	uint32_t wanted_immediate, wanted_unsolicited; /* the second includes the first */
+	uint32_t expected_immediate, expected_unsolicited; /* the second includes the first */
 };
 
 static const struct write_row writes[] = {
@@ -229,7 +229,7 @@ static struct iscsi_parameters parameters_of(const struct write_row *row)
 }
 
 /* Copy a burst's Data-Out PDUs into the image. They must be in order, with F only on the last. */
-static void place_burst(const struct peer *peer, size_t from, uint32_t ttt, uint32_t offset,
+static void collect_burst(const struct peer *peer, size_t from, uint32_t ttt, uint32_t offset,
 			uint32_t length, uint32_t segment)
 {
 	uint32_t data_sn = 0;
@@ -257,20 +257,20 @@ static void run_write(const struct write_row *row, bool digests, size_t step, si
 	const struct iscsi_parameters parameters = parameters_of(row);
 	struct peer *peer = new_peer(&parameters, digests);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, row->bytes, peer);
-	uint32_t offset = row->wanted_unsolicited, r2t_sn = 0;
+	uint32_t offset = row->expected_unsolicited, r2t_sn = 0;
 	const uint8_t *bhs;
 
 	memset(image, 0, sizeof(image));
 	while (peer_take(peer, iov_max, step) > 0)
 		continue;
 	bhs = peer->pdus[0].bhs;
-	assert_int_equal(get_be24(bhs + 5), row->wanted_immediate);
+	assert_int_equal(get_be24(bhs + 5), row->expected_immediate);
 	assert_int_equal(get_be32(bhs + 20), row->bytes);
 	assert_int_equal(bhs[1] & 0xe0,
-			 row->wanted_unsolicited > row->wanted_immediate ? 0x20 : 0xa0);
-	memcpy(image, peer->pdus[0].data, row->wanted_immediate);
-	place_burst(peer, 1, ISCSI_TAG_NONE, row->wanted_immediate,
-		    row->wanted_unsolicited - row->wanted_immediate, row->segment);
+			 row->expected_unsolicited > row->expected_immediate ? 0x20 : 0xa0);
+	memcpy(image, peer->pdus[0].data, row->expected_immediate);
+	collect_burst(peer, 1, ISCSI_TAG_NONE, row->expected_immediate,
+		    row->expected_unsolicited - row->expected_immediate, row->segment);
 	while (offset < row->bytes) {
 		const uint32_t now = MIN_OF(row->burst, row->bytes - offset);
 		const size_t from = peer->pdu_count;
@@ -280,7 +280,7 @@ static void run_write(const struct write_row *row, bool digests, size_t step, si
 		assert_int_equal(peer_deliver(peer), 0);
 		while (peer_take(peer, iov_max, step) > 0)
 			continue;
-		place_burst(peer, from, 0x1000 + r2t_sn, offset, now, row->segment);
+		collect_burst(peer, from, 0x1000 + r2t_sn, offset, now, row->segment);
 		offset += now;
 		r2t_sn++;
 	}
@@ -290,7 +290,7 @@ static void run_write(const struct write_row *row, bool digests, size_t step, si
 	peer_response(peer, (struct peer_response){ .itt = task });
 	assert_int_equal(peer_deliver(peer), 0);
 	assert_int_equal(peer->event_count, 1);
-	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_ANSWERED);
+	assert_int_equal(peer->events[0].task.outcome, ISCSI_OUTCOME_STATUS);
 	assert_int_equal(peer->events[0].task.transferred_bytes, row->bytes);
 	assert_int_equal(iscsi_session_expected_bytes(peer->session), 0);
 	peer_free(peer);
@@ -306,7 +306,7 @@ static void check_write(void **state)
 			run_write(row, digests, steps[i], i & 1 ? 8 : 1024);
 }
 
-static void a_send_may_stop_at_any_byte(void **state)
+static void partial_send_resumes_at_any_byte(void **state)
 {
 	const struct write_row row = { "", true, false, 1999, 65536, 512, 65536, 512, 1999 };
 
@@ -315,7 +315,7 @@ static void a_send_may_stop_at_any_byte(void **state)
 			run_write(&row, digests, step, step % 2 ? 8 : 100);
 }
 
-static void several_buffers_are_sent_in_place(void **state)
+static void scattered_buffers_are_sent_intact(void **state)
 {
 	for (uint32_t cut = 0; cut < 1200; cut += 7) {
 		struct iscsi_parameters parameters = peer_negotiated().parameters;
@@ -340,13 +340,13 @@ static void several_buffers_are_sent_in_place(void **state)
 		assert_int_equal(peer_deliver(peer), 0);
 		peer_flush(peer);
 		memcpy(image, peer->pdus[0].data, 1000);
-		place_burst(peer, 1, 5, 1000, 3003, 1000);
+		collect_burst(peer, 1, 5, 1000, 3003, 1000);
 		assert_memory_equal(image, payload, 4003);
 		peer_free(peer);
 	}
 }
 
-static void several_r2ts_are_answered_in_order(void **state)
+static void multiple_r2ts_are_served_in_order(void **state)
 {
 	struct iscsi_parameters parameters = peer_negotiated().parameters;
 	struct peer *peer;
@@ -362,14 +362,14 @@ static void several_r2ts_are_answered_in_order(void **state)
 	assert_int_equal(peer_deliver(peer), 0);
 	peer_flush(peer);
 	for (uint32_t i = 0; i < 3; i++)
-		place_burst(peer, 1, 10 + i, i * 20000, 20000, 8192);
+		collect_burst(peer, 1, 10 + i, i * 20000, 20000, 8192);
 	assert_memory_equal(image, payload, 60000);
 	for (size_t i = 2; i < peer->pdu_count; i++)
 		assert_true(get_be32(peer->pdus[i].bhs + 40) > get_be32(peer->pdus[i - 1].bhs + 40));
 	peer_free(peer);
 }
 
-static void data_goes_together_with_new_commands(void **state)
+static void data_out_and_new_commands_share_one_send(void **state)
 {
 	struct peer *peer = new_peer(NULL, false);
 	const uint32_t task = peer_submit(peer, ISCSI_DIRECTION_WRITE, payload, 40000, NULL);
@@ -388,7 +388,7 @@ static void data_goes_together_with_new_commands(void **state)
 	peer_free(peer);
 }
 
-static void an_early_status_withdraws_the_data(void **state)
+static void early_status_cancels_pending_data_out(void **state)
 {
 	const struct write_row row = { "", true, false, 200000, 100000, 8192, 65536, 8192, 100000 };
 	const struct iscsi_parameters parameters = parameters_of(&row);
@@ -415,7 +415,7 @@ static void an_early_status_withdraws_the_data(void **state)
 		peer_flush(peer);
 		assert_int_equal(peer->sent_bytes, pdu_bytes + out + rest);
 		assert_int_equal(peer->parsed_bytes, peer->sent_bytes);
-		assert_int_equal(peer_give(peer, NULL, 0), 0);
+		assert_int_equal(peer_deliver_chunk(peer, NULL, 0), 0);
 		assert_int_equal(peer->event_count, 2);
 		for (size_t i = 0; i < 2; i++) {
 			if (peer->events[i].kind != ISCSI_EVENT_TASK_DONE)
@@ -428,7 +428,7 @@ static void an_early_status_withdraws_the_data(void **state)
 	}
 }
 
-static void good_before_all_data_went_out_is_not_believed(void **state)
+static void good_before_all_data_sent_reports_data_missing(void **state)
 {
 	const struct write_row row = { "", true, false, 200000, 100000, 8192, 65536, 8192, 100000 };
 	const struct iscsi_parameters parameters = parameters_of(&row);
@@ -447,12 +447,12 @@ static void good_before_all_data_went_out_is_not_believed(void **state)
 		assert_int_equal(peer->event_count, 1);
 		assert_int_equal(peer->events[0].kind, ISCSI_EVENT_TASK_DONE);
 		assert_int_equal(peer->events[0].task.outcome,
-				 out > 0 ? ISCSI_OUTCOME_ANSWERED : ISCSI_OUTCOME_DATA_MISSING);
+				 out > 0 ? ISCSI_OUTCOME_STATUS : ISCSI_OUTCOME_DATA_MISSING);
 		peer_free(peer);
 	}
 }
 
-static void lost_tasks_come_back_in_order(void **state)
+static void lost_tasks_are_returned_in_cmd_sn_order(void **state)
 {
 	const struct iscsi_session_config config = peer_config();
 	struct iscsi_negotiated negotiated = peer_negotiated();
@@ -480,13 +480,13 @@ static void lost_tasks_come_back_in_order(void **state)
 	assert_false(iscsi_session_lost(peer->session, &lost));
 	assert_int_equal(iscsi_session_room(peer->session), 0);
 	assert_int_equal(try_submit(peer), -ESHUTDOWN);
-	assert_int_equal(peer_give(peer, image, 1), -ESHUTDOWN);
+	assert_int_equal(peer_deliver_chunk(peer, image, 1), -ESHUTDOWN);
 	peer_free(peer);
 }
 
 struct bad_config {
 	const char *name;
-	void (*spoil)(struct iscsi_session_config *config, struct iscsi_parameters *parameters);
+	void (*invalidate)(struct iscsi_session_config *config, struct iscsi_parameters *parameters);
 };
 
 static void no_slots(struct iscsi_session_config *config, struct iscsi_parameters *parameters)
@@ -536,7 +536,7 @@ static void check_bad_config(void **state)
 	struct iscsi_session *session = NULL;
 	struct fault fault = { 0 };
 
-	row->spoil(&config, &negotiated.parameters);
+	row->invalidate(&config, &negotiated.parameters);
 	assert_int_equal(iscsi_session_new(&config, &negotiated, &session, &fault), -EINVAL);
 	assert_null(session);
 	assert_int_not_equal(fault.text[0], 0);
@@ -545,19 +545,19 @@ static void check_bad_config(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[64] = {
-		cmocka_unit_test(a_command_is_laid_out_as_by_the_encoder),
-		cmocka_unit_test(commands_are_numbered_and_acknowledge),
-		cmocka_unit_test(an_itt_is_not_used_again_at_once),
+		cmocka_unit_test(command_pdu_matches_encoder_output),
+		cmocka_unit_test(commands_advance_cmd_sn_and_exp_stat_sn),
+		cmocka_unit_test(itt_is_not_reused_immediately),
 		cmocka_unit_test(a_closed_window_stops_commands),
 		cmocka_unit_test(the_window_wraps_around),
-		cmocka_unit_test(slots_limit_the_room),
-		cmocka_unit_test(a_send_may_stop_at_any_byte),
-		cmocka_unit_test(several_buffers_are_sent_in_place),
-		cmocka_unit_test(several_r2ts_are_answered_in_order),
-		cmocka_unit_test(data_goes_together_with_new_commands),
-		cmocka_unit_test(an_early_status_withdraws_the_data),
-		cmocka_unit_test(good_before_all_data_went_out_is_not_believed),
-		cmocka_unit_test(lost_tasks_come_back_in_order),
+		cmocka_unit_test(slot_count_limits_outstanding_commands),
+		cmocka_unit_test(partial_send_resumes_at_any_byte),
+		cmocka_unit_test(scattered_buffers_are_sent_intact),
+		cmocka_unit_test(multiple_r2ts_are_served_in_order),
+		cmocka_unit_test(data_out_and_new_commands_share_one_send),
+		cmocka_unit_test(early_status_cancels_pending_data_out),
+		cmocka_unit_test(good_before_all_data_sent_reports_data_missing),
+		cmocka_unit_test(lost_tasks_are_returned_in_cmd_sn_order),
 	};
 	size_t count = 13;
 

@@ -82,7 +82,7 @@ static void a_pair_is_split_at_the_first_equals(void **state)
 /*
  * Keys with long values have individual limits. CHAP_C allows "0x" and 1024 bytes in hexadecimal.
  */
-static void long_values_have_their_own_limit(void **state)
+static void long_values_use_per_key_limit(void **state)
 {
 	static const struct {
 		enum iscsi_key_id id;
@@ -189,7 +189,7 @@ static const struct value_row {
 	{ ISCSI_KEY_TASK_REPORTING, "Fast", INVALID, 0 },
 };
 
-static void check_values(void **state)
+static void values_are_parsed_within_range(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(value_rows); i++) {
@@ -244,7 +244,7 @@ static const struct agreement_row {
 	{ ISCSI_KEY_TARGET_PORTAL_GROUP_TAG, 0, 0, 7, 7 },
 };
 
-static void answers_stay_within_the_offer(void **state)
+static void response_must_satisfy_result_function(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(agreement_rows); i++) {
@@ -260,7 +260,7 @@ static void answers_stay_within_the_offer(void **state)
 	}
 }
 
-static void every_key_is_found_by_its_name_only(void **state)
+static void key_lookup_needs_exact_name(void **state)
 {
 	(void)state;
 	for (enum iscsi_key_id id = 0; id < ISCSI_KEY_COUNT; id++) {
@@ -275,7 +275,7 @@ static void every_key_is_found_by_its_name_only(void **state)
 	assert_null(iscsi_key_find("targetname", strlen("targetname")));
 }
 
-static void the_first_supported_word_is_chosen(void **state)
+static void first_supported_list_value_is_chosen(void **state)
 {
 	const struct iscsi_key *key = iscsi_key(ISCSI_KEY_TASK_REPORTING);
 	uint32_t word = 9;
@@ -290,7 +290,7 @@ static void the_first_supported_word_is_chosen(void **state)
 	assert_int_equal(iscsi_key_choose(key, ",,RFC3720,", 1 << 0, &word), 0);
 }
 
-static void answers_that_are_no_values_are_known(void **state)
+static void reserved_response_values_are_recognized(void **state)
 {
 	(void)state;
 	assert_int_equal(iscsi_answer_kind("NotUnderstood"), ISCSI_ANSWER_NOT_UNDERSTOOD);
@@ -300,7 +300,7 @@ static void answers_that_are_no_values_are_known(void **state)
 	assert_int_equal(iscsi_answer_kind("None"), ISCSI_ANSWER_VALUE);
 }
 
-static void the_writer_keeps_to_its_buffer(void **state)
+static void full_writer_returns_emsgsize(void **state)
 {
 	char bytes[16];
 	struct iscsi_text_writer writer = { .bytes = bytes, .size = sizeof(bytes) };
@@ -315,7 +315,7 @@ static void the_writer_keeps_to_its_buffer(void **state)
 	assert_memory_equal(bytes, "A=12345\0B=12345", 16);
 }
 
-static void values_are_written_as_their_type_wants(void **state)
+static void values_are_formatted_by_key_type(void **state)
 {
 	char bytes[128];
 	struct iscsi_text_writer writer = { .bytes = bytes, .size = sizeof(bytes) };
@@ -328,7 +328,7 @@ static void values_are_written_as_their_type_wants(void **state)
 	assert_int_equal(writer.length, sizeof("MaxConnections=1\0InitialR2T=No\0DataDigest=CRC32C"));
 }
 
-static void shown_text_is_short_and_printable(void **state)
+static void displayed_text_is_truncated_and_sanitized(void **state)
 {
 	char shown[ISCSI_TEXT_SHOWN_SIZE];
 
@@ -341,16 +341,16 @@ int main(void)
 {
 	static const struct CMUnitTest single[] = {
 		cmocka_unit_test(a_pair_is_split_at_the_first_equals),
-		cmocka_unit_test(long_values_have_their_own_limit),
-		cmocka_unit_test(check_values),
+		cmocka_unit_test(long_values_use_per_key_limit),
+		cmocka_unit_test(values_are_parsed_within_range),
 		cmocka_unit_test(every_negotiable_key_has_value_rows),
-		cmocka_unit_test(answers_stay_within_the_offer),
-		cmocka_unit_test(every_key_is_found_by_its_name_only),
-		cmocka_unit_test(the_first_supported_word_is_chosen),
-		cmocka_unit_test(answers_that_are_no_values_are_known),
-		cmocka_unit_test(the_writer_keeps_to_its_buffer),
-		cmocka_unit_test(values_are_written_as_their_type_wants),
-		cmocka_unit_test(shown_text_is_short_and_printable),
+		cmocka_unit_test(response_must_satisfy_result_function),
+		cmocka_unit_test(key_lookup_needs_exact_name),
+		cmocka_unit_test(first_supported_list_value_is_chosen),
+		cmocka_unit_test(reserved_response_values_are_recognized),
+		cmocka_unit_test(full_writer_returns_emsgsize),
+		cmocka_unit_test(values_are_formatted_by_key_type),
+		cmocka_unit_test(displayed_text_is_truncated_and_sanitized),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(reader_rows) + ARRAY_SIZE(single)] = { 0 };
 

@@ -23,7 +23,7 @@
 #include "interface.h"
 #include "varlink-idl.h"
 
-int fixture_begin(void **state)
+int fixture_setup(void **state)
 {
 	struct fixture *fixture = calloc(1, sizeof(*fixture));
 	struct fault fault = { 0 };
@@ -47,7 +47,7 @@ int fixture_begin(void **state)
 	return 0;
 }
 
-int fixture_end(void **state)
+int fixture_teardown(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -76,7 +76,7 @@ void fixture_connect_fd(const struct fixture *fixture, int fd)
 	assert_int_equal(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
 }
 
-void fixture_turn(struct fixture *fixture)
+void fixture_run_loop(struct fixture *fixture)
 {
 	while (sd_event_run(fixture->event, 0) > 0)
 		;
@@ -85,11 +85,11 @@ void fixture_turn(struct fixture *fixture)
 void fixture_write(struct fixture *fixture, int fd, const char *text)
 {
 	assert_int_equal(send(fd, text, strlen(text) + 1, MSG_NOSIGNAL), strlen(text) + 1);
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 }
 
 /* Reads up to and including the NUL that terminates a reply. The next reply stays in the socket. */
-static ssize_t take(int fd, char *bytes, size_t size)
+static ssize_t recv_reply_part(int fd, char *bytes, size_t size)
 {
 	const ssize_t count = recv(fd, bytes, size, MSG_DONTWAIT | MSG_PEEK);
 
@@ -103,37 +103,37 @@ struct json_object *fixture_read(struct fixture *fixture, int fd)
 	size_t length = 0;
 	size_t capacity = 1 << 16;
 	char *bytes = malloc(capacity);
-	struct json_object *answer = NULL;
+	struct json_object *reply = NULL;
 
 	for (;;) {
-		ssize_t count = take(fd, bytes + length, capacity - length);
+		ssize_t count = recv_reply_part(fd, bytes + length, capacity - length);
 
 		if (count < 0 && errno == EAGAIN) {
-			fixture_turn(fixture);
-			count = take(fd, bytes + length, capacity - length);
+			fixture_run_loop(fixture);
+			count = recv_reply_part(fd, bytes + length, capacity - length);
 		}
 		if (count <= 0)
 			break;
 		length += (size_t)count;
 		if (bytes[length - 1] == '\0') {
-			answer = json_tokener_parse(bytes);
-			assert_non_null(answer);
+			reply = json_tokener_parse(bytes);
+			assert_non_null(reply);
 			break;
 		}
 		if (length == capacity)
 			bytes = realloc(bytes, capacity *= 2);
 	}
 	free(bytes);
-	return answer;
+	return reply;
 }
 
 bool fixture_closed(struct fixture *fixture, int fd)
 {
 	char byte;
 
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 	errno = 0;
-	return take(fd, &byte, 1) <= 0 && errno != EAGAIN;
+	return recv_reply_part(fd, &byte, 1) <= 0 && errno != EAGAIN;
 }
 
 void fixture_call(struct fixture *fixture, int fd, const char *method, const char *parameters)
@@ -145,12 +145,12 @@ void fixture_call(struct fixture *fixture, int fd, const char *method, const cha
 	fixture_write(fixture, fd, text);
 }
 
-void fixture_fits(const struct fixture *fixture, const char *method, struct json_object *answer)
+void fixture_check_reply(const struct fixture *fixture, const char *method, struct json_object *reply)
 {
-	struct json_object *parameters = json_object_object_get(answer, "parameters");
-	const char *error = json_object_get_string(json_object_object_get(answer, "error"));
+	struct json_object *parameters = json_object_object_get(reply, "parameters");
+	const char *error = json_object_get_string(json_object_object_get(reply, "error"));
 	const struct idl_method *description = idl_method_find(fixture->idl, method);
-	struct idl_complaint complaint = { 0 };
+	struct idl_violation violation = { 0 };
 	const struct idl_type *type = NULL;
 
 	assert_non_null(description);
@@ -158,29 +158,29 @@ void fixture_fits(const struct fixture *fixture, const char *method, struct json
 		type = &description->out;
 	else if (strncmp(error, "org.pathd.", 10) == 0)
 		type = &idl_error_find(fixture->idl, error + 10)->parameters;
-	if (type && idl_check(type, parameters, &complaint) < 0)
+	if (type && idl_check(type, parameters, &violation) < 0)
 		fail_msg("%s answers what its description does not say: %s %s", method,
-			 complaint.parameter, complaint.reason);
+			 violation.parameter, violation.reason);
 }
 
-struct json_object *fixture_ask(struct fixture *fixture, int fd, const char *method,
+struct json_object *fixture_request(struct fixture *fixture, int fd, const char *method,
 				const char *parameters)
 {
-	struct json_object *answer;
+	struct json_object *reply;
 
 	fixture_call(fixture, fd, method, parameters);
-	answer = fixture_read(fixture, fd);
-	if (!answer)
+	reply = fixture_read(fixture, fd);
+	if (!reply)
 		fail_msg("%s did not answer", method);
-	fixture_fits(fixture, method, answer);
-	return answer;
+	fixture_check_reply(fixture, method, reply);
+	return reply;
 }
 
-const char *answer_text(struct json_object *answer, const char *path)
+const char *reply_text(struct json_object *reply, const char *path)
 {
 	struct json_object *value = NULL;
 
-	if (json_pointer_get(answer, path, &value) < 0 || !value)
+	if (json_pointer_get(reply, path, &value) < 0 || !value)
 		return "";
 	return json_object_get_string(value);
 }

@@ -20,8 +20,8 @@ struct fixture {
 };
 
 /** cmocka setup and teardown functions; *state is the fixture. */
-int fixture_begin(void **state);
-int fixture_end(void **state);
+int fixture_setup(void **state);
+int fixture_teardown(void **state);
 
 /** fixture_connect - connect a new client socket to the server and return it. */
 int fixture_connect(const struct fixture *fixture);
@@ -30,7 +30,7 @@ int fixture_connect(const struct fixture *fixture);
 void fixture_connect_fd(const struct fixture *fixture, int fd);
 
 /** fixture_run_loop - run the server's event loop until it is idle. */
-void fixture_turn(struct fixture *fixture);
+void fixture_run_loop(struct fixture *fixture);
 
 /** fixture_write - send @text and its terminating NUL, then run the event loop. */
 void fixture_write(struct fixture *fixture, int fd, const char *text);
@@ -54,14 +54,14 @@ void fixture_call(struct fixture *fixture, int fd, const char *method, const cha
  *
  * Fails the test if there is no reply, or if the reply does not match the interface description.
  */
-struct json_object *fixture_ask(struct fixture *fixture, int fd, const char *method,
+struct json_object *fixture_request(struct fixture *fixture, int fd, const char *method,
 				const char *parameters);
 
 /** fixture_check_reply - assert that a reply or error matches the interface description. */
-void fixture_fits(const struct fixture *fixture, const char *method, struct json_object *answer);
+void fixture_check_reply(const struct fixture *fixture, const char *method, struct json_object *reply);
 
 /**
  * reply_text - return the value at the JSON pointer @path, such as "/parameters/results/0/ok", as a
  * string. Returns "" if there is no such value.
  */
-const char *answer_text(struct json_object *answer, const char *path);
+const char *reply_text(struct json_object *reply, const char *path);

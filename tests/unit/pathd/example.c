@@ -6,9 +6,9 @@
 
 #include "varlink-idl.h"
 
-static void complete(const struct idl_type *type, struct json_object *object);
+static void add_defaults(const struct idl_type *type, struct json_object *object);
 
-static struct json_object *empty(const struct idl_type *type)
+static struct json_object *default_value(const struct idl_type *type)
 {
 	struct json_object *object;
 
@@ -25,35 +25,35 @@ static struct json_object *empty(const struct idl_type *type)
 	case IDL_ENUM:
 		return json_object_new_string(type->fields[0].name);
 	case IDL_NAMED:
-		return empty(type->named);
+		return default_value(type->named);
 	case IDL_OBJECT:
 	case IDL_STRUCT:
 		break;
 	}
 	object = json_object_new_object();
-	complete(type, object);
+	add_defaults(type, object);
 	return object;
 }
 
-static void complete_value(const struct idl_type *type, struct json_object *value)
+static void add_value_defaults(const struct idl_type *type, struct json_object *value)
 {
 	if (json_object_is_type(value, json_type_array))
 		for (size_t i = 0; i < json_object_array_length(value); i++)
-			complete_value(type, json_object_array_get_idx(value, i));
+			add_value_defaults(type, json_object_array_get_idx(value, i));
 	else if (json_object_is_type(value, json_type_object))
-		complete(type->kind == IDL_NAMED ? type->named : type, value);
+		add_defaults(type->kind == IDL_NAMED ? type->named : type, value);
 }
 
-static void complete(const struct idl_type *type, struct json_object *object)
+static void add_defaults(const struct idl_type *type, struct json_object *object)
 {
 	for (size_t i = 0; i < type->field_count; i++) {
 		const struct idl_field *field = &type->fields[i];
 		struct json_object *value;
 
 		if (json_object_object_get_ex(object, field->name, &value))
-			complete_value(&field->type, value);
+			add_value_defaults(&field->type, value);
 		else if (!field->type.optional)
-			json_object_object_add(object, field->name, empty(&field->type));
+			json_object_object_add(object, field->name, default_value(&field->type));
 	}
 }
 
@@ -63,6 +63,6 @@ struct json_object *example_list(const struct idl *idl, const char *method, cons
 	struct json_object *list = json_tokener_parse(text);
 
 	assert(description && description->out.field_count > 0 && list);
-	complete_value(&description->out.fields[0].type, list);
+	add_value_defaults(&description->out.fields[0].type, list);
 	return list;
 }

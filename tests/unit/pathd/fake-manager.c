@@ -37,7 +37,7 @@ static void note(struct manager *manager, const char *format, ...)
 	va_end(arguments);
 }
 
-static int answer_later(struct manager *manager, const struct manager_reply *reply,
+static int defer_reply(struct manager *manager, const struct manager_reply *reply,
 			struct fault *fault)
 {
 	if (manager->refuse.code != 0) {
@@ -48,7 +48,7 @@ static int answer_later(struct manager *manager, const struct manager_reply *rep
 	return 0;
 }
 
-static int answer_now(struct manager *manager, struct fault *fault)
+static int immediate_result(struct manager *manager, struct fault *fault)
 {
 	if (manager->refuse.code != 0)
 		*fault = manager->refuse;
@@ -73,17 +73,17 @@ void fake_done(struct manager *manager, const struct fault *fault)
 		reply.done(reply.owner, fault);
 }
 
-void manager_forget(struct manager *manager, const void *owner)
+void manager_cancel_replies(struct manager *manager, const void *owner)
 {
 	manager->forgotten = owner;
 	if (manager->reply.owner == owner)
 		manager->reply = (struct manager_reply){ 0 };
 }
 
-int manager_fulfil(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
+int manager_apply_config(struct manager *manager, const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "fulfil");
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 static const char *or_none(const char *text)
@@ -100,56 +100,56 @@ int manager_portal_add(struct manager *manager, const char *portal,
 	     or_none(options ? options->user : NULL),
 	     options && options->secret ? options->secret->length : 0,
 	     options && options->transient);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_portal_remove(struct manager *manager, const char *portal,
 			  const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "portal_remove %s", portal);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_portal_refresh(struct manager *manager, const char *portal,
 			   const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "portal_refresh %s", or_none(portal));
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_ipsec_add(struct manager *manager, const char *portal, const struct secret *key, bool force,
 		      const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "ipsec_add %s key=%d force=%d", portal, key ? key->length : 0, force);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_ipsec_remove(struct manager *manager, const char *portal, bool force,
 			 const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "ipsec_remove %s force=%d", portal, force);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_isns_add(struct manager *manager, const char *server, const char *file, bool transient,
 		     const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "isns_add %s volatile=%d", server, transient);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_isns_remove(struct manager *manager, const char *server, const struct manager_reply *reply,
 			struct fault *fault)
 {
 	note(manager, "isns_remove %s", server);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_isns_refresh(struct manager *manager, const char *server, const struct manager_reply *reply,
 			 struct fault *fault)
 {
 	note(manager, "isns_refresh %s", or_none(server));
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_discover(struct manager *manager, const char *portal,
@@ -157,14 +157,14 @@ int manager_discover(struct manager *manager, const char *portal,
 		     const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "discover %s auth=%d", portal, options ? (int)options->auth : 0);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_ping(struct manager *manager, const char *portal, const char *from, manager_ping_fn done,
 		 void *owner, struct fault *fault)
 {
 	note(manager, "ping %s from=%s", portal, or_none(from));
-	done(owner, &(struct manager_ping_answer){ portal, 250, "10.0.0.9:4000", "eth1", "" }, NULL);
+	done(owner, &(struct manager_ping_result){ portal, 250, "10.0.0.9:4000", "eth1", "" }, NULL);
 	return 0;
 }
 
@@ -174,14 +174,14 @@ int manager_target_add(struct manager *manager, const char *target, const char *
 {
 	note(manager, "target_add %s %zu %s", target, portal_count,
 	     portal_count ? portals[0] : "-");
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_target_remove(struct manager *manager, const char *target,
 			  const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "target_remove %s", target);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 /* Return the value of a login option, or -1 if it is not set. */
@@ -208,84 +208,84 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	     login_has(&options->values, LOGIN_TIME2WAIT), options->values.values[LOGIN_TIME2WAIT],
 	     options->from_count, options->from_count ? options->from[0] : "-",
 	     options->unlisted ? " unlisted" : "");
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
-static void note_which(struct manager *manager, const char *command,
-		       const struct manager_which *which, bool force)
+static void note_selector(struct manager *manager, const char *command,
+		       const struct manager_session_selector *which, bool force)
 {
 	note(manager, "%s %s %s session=%d/%u all=%d force=%d", command, or_none(which->target),
 	     or_none(which->portal), which->has_session, which->session_id, which->all, force);
 }
 
-int manager_logout(struct manager *manager, const struct manager_which *which, bool force,
+int manager_logout(struct manager *manager, const struct manager_session_selector *which, bool force,
 		   const struct manager_reply *reply, struct fault *fault)
 {
-	note_which(manager, "logout", which, force);
-	return answer_later(manager, reply, fault);
+	note_selector(manager, "logout", which, force);
+	return defer_reply(manager, reply, fault);
 }
 
-int manager_rescan(struct manager *manager, const struct manager_which *which,
+int manager_rescan(struct manager *manager, const struct manager_session_selector *which,
 		   const struct manager_reply *reply, struct fault *fault)
 {
-	note_which(manager, "rescan", which, false);
-	return answer_later(manager, reply, fault);
+	note_selector(manager, "rescan", which, false);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_session_drop(struct manager *manager, uint32_t session_id, struct fault *fault)
 {
 	note(manager, "session_drop %u", session_id);
-	return answer_now(manager, fault);
+	return immediate_result(manager, fault);
 }
 
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
 			      const char *from, const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "persistent_remove %s %s %s", target, or_none(portal), or_none(from));
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, struct fault *fault)
 {
 	note(manager, "path_fail %u force=%d", path_id, force);
-	return answer_now(manager, fault);
+	return immediate_result(manager, fault);
 }
 
 int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fault *fault)
 {
 	note(manager, "path_reinstate %u", path_id);
-	return answer_now(manager, fault);
+	return immediate_result(manager, fault);
 }
 
 int manager_map_rename(struct manager *manager, const char *map, const char *name,
 		       const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "map_rename %s %s", map, name);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_map_alias(struct manager *manager, const char *map, const char *alias,
 		      const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "map_alias %s %s", map, or_none(alias));
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_map_switch(struct manager *manager, const char *map, const uint32_t *path_id,
 		       const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "map_switch %s path=%u", map, path_id ? *path_id : 0);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_map_remove(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "map_remove %s force=%d", map, force);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
-static const char *unit_text(const struct manager_unit *unit, char text[200])
+static const char *lun_text(const struct manager_lun *unit, char text[200])
 {
 	if (unit->map)
 		return unit->map;
@@ -293,35 +293,35 @@ static const char *unit_text(const struct manager_unit *unit, char text[200])
 	return text;
 }
 
-int manager_unit_attach(struct manager *manager, const struct manager_unit *unit, uint32_t paths,
+int manager_lun_attach(struct manager *manager, const struct manager_lun *unit, uint32_t paths,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	char text[200];
 
-	note(manager, "unit_attach %s paths=%u within=%u", unit_text(unit, text), paths, within_ms);
-	return answer_later(manager, reply, fault);
+	note(manager, "unit_attach %s paths=%u within=%u", lun_text(unit, text), paths, within_ms);
+	return defer_reply(manager, reply, fault);
 }
 
-int manager_unit_detach(struct manager *manager, const struct manager_unit *unit, bool force,
+int manager_lun_detach(struct manager *manager, const struct manager_lun *unit, bool force,
 			uint32_t within_ms, const struct manager_reply *reply, struct fault *fault)
 {
 	char text[200];
 
-	note(manager, "unit_detach %s force=%d within=%u", unit_text(unit, text), force, within_ms);
-	return answer_later(manager, reply, fault);
+	note(manager, "unit_detach %s force=%d within=%u", lun_text(unit, text), force, within_ms);
+	return defer_reply(manager, reply, fault);
 }
 
-const char *manager_unit_map(struct manager *manager, const struct manager_unit *unit,
+const char *manager_lun_map(struct manager *manager, const struct manager_lun *unit,
 			     struct fault *fault)
 {
 	return "data";
 }
 
-int manager_map_forget(struct manager *manager, const char *map, bool force,
+int manager_map_purge(struct manager *manager, const char *map, bool force,
 		       const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "map_forget %s force=%d", map, force);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 struct json_object *manager_describe_gone_maps(struct manager *manager)
@@ -333,7 +333,7 @@ int manager_bind(struct manager *manager, const char *map, bool bound,
 		 const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "bind %s bound=%d", or_none(map), bound);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 struct json_object *manager_describe_volumes(struct manager *manager, const char *map,
@@ -350,14 +350,14 @@ int manager_policy_set(struct manager *manager, const char *map, const char *pol
 	     or_none(policy), setting_count, setting_count ? settings[0].path_id : 0,
 	     setting_count ? (int)settings[0].role : 0,
 	     setting_count ? settings[0].preferred : false, setting_count ? settings[0].weight : 0);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_policy_reset(struct manager *manager, const char *map,
 			 const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "policy_reset %s", map);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_map_set(struct manager *manager, const char *map,
@@ -368,7 +368,7 @@ int manager_map_set(struct manager *manager, const char *map,
 	     options->failback ? (int)*options->failback : -1,
 	     options->no_path ? (int)*options->no_path : -1, options->no_path_timeout_ms,
 	     options->no_path_auto ? " auto" : "");
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 const char *manager_node_name(const struct manager *manager)
@@ -385,7 +385,7 @@ int manager_node_set_name(struct manager *manager, const char *name,
 			  const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "node_set_name %s", name);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
@@ -393,7 +393,7 @@ int manager_node_set_chap(struct manager *manager, const struct manager_chap_def
 {
 	note(manager, "node_set_chap %s incoming=%d %s secret=%d", or_none(chap->target),
 	     chap->incoming, or_none(chap->user), chap->secret ? chap->secret->length : -1);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 void manager_node_ids(const struct manager *manager, struct manager_node_ids *out)
@@ -405,18 +405,18 @@ int manager_node_set_ids(struct manager *manager, uint64_t cluster_id, uint16_t 
 			 const struct manager_reply *reply, struct fault *fault)
 {
 	note(manager, "node_set_ids %012llx %u", (unsigned long long)cluster_id, node_id);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 int manager_reservation_change(struct manager *manager,
-			       const struct manager_reservation_order *order,
+			       const struct manager_reservation_request *order,
 			       const struct manager_reply *reply, struct fault *fault)
 {
 	snprintf(manager->who, sizeof(manager->who), "%s", order->who);
 	note(manager, "reservation %s verb=%d key=%016llx type=%d force=%d", or_none(order->map),
 	     (int)order->order.verb, (unsigned long long)order->order.key, (int)order->order.type,
 	     order->order.force);
-	return answer_later(manager, reply, fault);
+	return defer_reply(manager, reply, fault);
 }
 
 /* Completes immediately with RESERVATION CONFLICT, or fails with ->refuse if that is set. */
@@ -424,7 +424,7 @@ int manager_scsi(struct manager *manager, const struct manager_scsi_command *com
 		 manager_scsi_fn done, void *owner, struct fault *fault)
 {
 	static const uint8_t data[] = { 0xca, 0xfe };
-	const struct manager_scsi_answer answer = {
+	const struct manager_scsi_response answer = {
 		.status = SCSI_RESERVATION_CONFLICT,
 		.data = data,
 		.data_length = sizeof(data),
@@ -433,7 +433,7 @@ int manager_scsi(struct manager *manager, const struct manager_scsi_command *com
 	note(manager, "scsi %s reset=%d cdb=%02x/%zu out=%zu in=%zu force=%d", command->map,
 	     command->reset, command->cdb[0], command->cdb_length, command->data_out_length,
 	     command->data_in_length, command->force);
-	if (answer_now(manager, fault) < 0)
+	if (immediate_result(manager, fault) < 0)
 		return fault->code;
 	done(owner, &answer, NULL);
 	return 0;
@@ -497,8 +497,8 @@ size_t manager_visit_absent_maps(struct manager *manager, size_t max,
 	return manager->maps_absent;
 }
 
-void manager_visit_unmet_logins(struct manager *manager,
-				void (*visit)(void *owner, const struct manager_unmet_login_view *view),
+void manager_visit_missing_logins(struct manager *manager,
+				void (*visit)(void *owner, const struct manager_missing_login_view *view),
 				void *owner)
 {
 }
@@ -508,7 +508,7 @@ void manager_visit_refusals(struct manager *manager, size_t max,
 			    void *owner)
 {
 	visit(owner, &(struct manager_refusal_view){ "path 0:2", "another unit", "look at it", 1234,
-						      EVENT_UNIT_LEFT_OUT });
+						      EVENT_LUN_SKIPPED });
 }
 
 struct json_object *manager_describe_portals(struct manager *manager)
@@ -639,7 +639,7 @@ void manager_visit_paths(struct manager *manager, const char *map,
 		visit(owner, &views[i]);
 }
 
-void manager_visit_troubled_maps(struct manager *manager, size_t max,
+void manager_visit_unhealthy_maps(struct manager *manager, size_t max,
 				 void (*visit)(void *owner, const struct manager_map_view *view),
 				 void *owner)
 {
@@ -656,7 +656,7 @@ void manager_visit_troubled_maps(struct manager *manager, size_t max,
 	visit(owner, &view);
 }
 
-void manager_visit_neighbours(const struct manager *manager,
+void manager_visit_conflicts(const struct manager *manager,
 			      void (*visit)(void *owner, const char *text), void *owner)
 {
 }
@@ -674,7 +674,7 @@ void manager_status(struct manager *manager, struct manager_status *out)
 {
 	*out = (struct manager_status){ .plane = manager->kernel_plane ? "kernel" : "engine",
 					.plane_reason = "asked for",
-					.idle_options = "adopt",
+					.ignored_options = "adopt",
 					.node_name = "iqn.2026-01.org.example:node",
 					.started_us = 1700000000000000,
 					.portals = manager->portals,

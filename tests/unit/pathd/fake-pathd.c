@@ -18,26 +18,26 @@
 struct fake_pathd {
 	char folder[64];
 	char path[96];
-	const struct fake_answer *answers;
+	const struct fake_reply *answers;
 	int listener;
 	pthread_t thread;
 	FILE *log;
 	char *calls;
 	size_t calls_length;
-	bool used[FAKE_ANSWERS_MAX]; /* one-shot entries already used */
-	int silent; /* connection left open without a reply, or -1 */
+	bool used[FAKE_REPLIES_MAX]; /* one-shot entries already used */
+	int unanswered_fd; /* connection left open without a reply, or -1 */
 };
 
 static void answer(struct fake_pathd *daemon, int fd, const char *call)
 {
-	const struct fake_answer *row = daemon->answers;
+	const struct fake_reply *row = daemon->answers;
 
 	while (row->call && (!strstr(call, row->call + (*row->call == '!')) || daemon->used[row - daemon->answers]))
 		row++;
 	if (row->call && *row->call == '!')
 		daemon->used[row - daemon->answers] = true;
 	if (row->call && !row->answer) {
-		daemon->silent = fd;
+		daemon->unanswered_fd = fd;
 		return;
 	}
 	/* If no entry matches, the caller closes the connection, as an exiting daemon would. */
@@ -63,13 +63,13 @@ static void *serve(void *owner)
 			fprintf(daemon->log, "%s\n", call);
 			answer(daemon, fd, call);
 		}
-		if (daemon->silent != fd)
+		if (daemon->unanswered_fd != fd)
 			close(fd);
 	}
 	return NULL;
 }
 
-struct fake_pathd *fake_pathd_start(const struct fake_answer *answers)
+struct fake_pathd *fake_pathd_start(const struct fake_reply *answers)
 {
 	struct fake_pathd *daemon = calloc(1, sizeof(*daemon));
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -81,7 +81,7 @@ struct fake_pathd *fake_pathd_start(const struct fake_answer *answers)
 	strcpy(address.sun_path, daemon->path);
 	setenv("PATHD_SOCKET", daemon->path, 1);
 	daemon->answers = answers;
-	daemon->silent = -1;
+	daemon->unanswered_fd = -1;
 	daemon->log = open_memstream(&daemon->calls, &daemon->calls_length);
 	daemon->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(daemon->listener, (struct sockaddr *)&address, sizeof(address)), 0);
@@ -90,7 +90,7 @@ struct fake_pathd *fake_pathd_start(const struct fake_answer *answers)
 	return daemon;
 }
 
-const char *fake_pathd_folder(const struct fake_pathd *daemon)
+const char *fake_pathd_dir(const struct fake_pathd *daemon)
 {
 	return daemon->folder;
 }
@@ -102,8 +102,8 @@ char *fake_pathd_stop(struct fake_pathd *daemon)
 	shutdown(daemon->listener, SHUT_RDWR);
 	pthread_join(daemon->thread, NULL);
 	close(daemon->listener);
-	if (daemon->silent >= 0)
-		close(daemon->silent);
+	if (daemon->unanswered_fd >= 0)
+		close(daemon->unanswered_fd);
 	fclose(daemon->log);
 	unlink(daemon->path);
 	rmdir(daemon->folder);

@@ -171,7 +171,7 @@ int disks_open(struct sd_event *event, const char *run_dir, bool all_transports,
 	return 0;
 }
 
-bool disks_lack_reads(const struct disks *disks, struct fault *fault)
+bool disks_test_reads_limited(const struct disks *disks, struct fault *fault)
 {
 	return false;
 }
@@ -250,7 +250,7 @@ void disks_visit_targets(const struct disks *disks,
 		visit(owner, &the_rig->target);
 }
 
-size_t disks_of_unit(const struct disks *disks, dev_t device,
+size_t disks_of_lun(const struct disks *disks, dev_t device,
 		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max)
 {
@@ -264,7 +264,7 @@ size_t disks_of_mark(const struct disks *disks, const char *mark,
 		     bool (*counts)(void *owner, dev_t device), void *owner, dev_t *others,
 		     size_t max)
 {
-	return disks_of_unit(disks, 0, counts, owner, others, max);
+	return disks_of_lun(disks, 0, counts, owner, others, max);
 }
 
 void disks_claim_identity(struct disks *disks, dev_t device, char mark[DISK_MARK_SIZE])
@@ -295,7 +295,7 @@ void disks_release_identity(struct disks *disks, const char *mark)
 	rig_note(the_rig, "unmark %s; ", mark);
 }
 
-void disks_show_again(struct disks *disks, dev_t device)
+void disks_retrigger_udev(struct disks *disks, dev_t device)
 {
 	rig_note(the_rig, "show %u; ", minor(device));
 }
@@ -305,17 +305,17 @@ void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lu
 	note("rescan %u:%llu; ", port->host, (unsigned long long)lun);
 }
 
-void disks_renew(struct disks *disks, const struct disk_port *port)
+void disks_realloc_requests(struct disks *disks, const struct disk_port *port)
 {
 	note("renew %u; ", port->host);
 }
 
-void disks_end_loans(struct disks *disks, const struct disk_port *port)
+void disks_restore_schedulers(struct disks *disks, const struct disk_port *port)
 {
 	note("end loans %u; ", port->host);
 }
 
-void disks_revive(struct disks *disks, const struct disk_port *port)
+void disks_set_online(struct disks *disks, const struct disk_port *port)
 {
 	note("revive %u; ", port->host);
 }
@@ -335,12 +335,12 @@ void disks_depth(struct disks *disks, const struct disk_port *port, const uint64
 		note("depth %u: %u; ", port->host, depth);
 }
 
-void disks_forget(struct disks *disks, const struct disk_port *port, uint64_t lun)
+void disks_delete(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	note("forget %u:%llu; ", port->host, (unsigned long long)lun);
 }
 
-void disks_forget_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
+void disks_delete_unused(struct disks *disks, const struct disk_port *port, uint64_t lun)
 {
 	note("forget unused %u:%llu; ", port->host, (unsigned long long)lun);
 }
@@ -366,7 +366,7 @@ void disks_ignore_writes(struct disks *disks, dev_t device)
 	the_rig->disks[device - 1].hidden_user = false;
 }
 
-void disks_except_unit(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
+void disks_exempt_lun(struct disks *disks, const struct disk_port *port, uint64_t lun, bool excepted)
 {
 }
 
@@ -375,7 +375,7 @@ void disks_claim(struct disks *disks, const struct disk_port *port, bool claimed
 	note("%s %u; ", claimed ? "claim" : "unclaim", port->host);
 }
 
-void disks_claim_unit(struct disks *disks, const struct disk_port *port, uint64_t lun,
+void disks_claim_lun(struct disks *disks, const struct disk_port *port, uint64_t lun,
 		      bool claimed)
 {
 	note("%s %u:%llu; ", claimed ? "claim" : "unclaim", port->host, (unsigned long long)lun);
@@ -425,11 +425,11 @@ void dm_maps_fail_path(struct dm_maps *maps, uint32_t map_id, dev_t device)
 	dm_maps_fail_devices(maps, &device, 1);
 }
 
-void dm_maps_give_up(struct dm_maps *maps, const char *identity)
+void dm_maps_abandon(struct dm_maps *maps, const char *identity)
 {
 }
 
-void dm_maps_forget_device(struct dm_maps *maps, dev_t device)
+void dm_maps_device_removed(struct dm_maps *maps, dev_t device)
 {
 	note("device %u is gone; ", (unsigned int)device);
 }
@@ -496,7 +496,7 @@ void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_pa
 	note("expect %s %u ms; ", identity, no_path_timeout_ms);
 }
 
-void dm_maps_look(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count)
+void dm_maps_refresh_users(struct dm_maps *maps, uint32_t map_id, const dev_t *others, size_t other_count)
 {
 	note("look at %u and %zu others; ", map_id, other_count);
 }
@@ -542,7 +542,7 @@ const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device)
 
 /* ---- conflicting services ---- */
 
-void conflict_look(const char *root, struct conflict *out)
+void conflict_detect(const char *root, struct conflict *out)
 {
 	memset(out, 0, sizeof(*out));
 	out->iscsid = the_rig->iscsid ? CONFLICT_RUNS : CONFLICT_ABSENT;
@@ -566,7 +566,7 @@ static void on_session_down(void *owner, uint32_t session_id, uint32_t nexus,
 	note("down %u %s; ", session_id, reason == PLANE_DOWN_LOGOUT ? "logout" : "lost");
 }
 
-static void on_session_doubted(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_session_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
 {
 	note("doubt %llu of %u; ", (unsigned long long)doubts, session_id);
 }
@@ -577,14 +577,14 @@ static void on_session_async(void *owner, uint32_t session_id, uint32_t nexus,
 	note("async %u; ", session_id);
 }
 
-static void on_path_verdict(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
+static void on_path_io_result(void *owner, uint32_t map_id, uint32_t path_id, uint32_t nexus,
 			    const struct dsm_rule *rule)
 {
 	the_rig->rule = rule;
 	note("verdict %u/%u on %u; ", map_id, path_id, nexus);
 }
 
-static void on_map_starved(void *owner, uint32_t map_id, bool starved)
+static void on_map_no_path_changed(void *owner, uint32_t map_id, bool starved)
 {
 	note("%s %u; ", starved ? "starved" : "fed", map_id);
 }
@@ -604,7 +604,7 @@ static void on_map_clients(void *owner, uint32_t map_id, uint32_t clients)
 	note("%u users of %u; ", clients, map_id);
 }
 
-static void on_map_trouble(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_map_load_error(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	note(fault->code == 0 ? "made %u; " : "trouble %u; ", map_id);
 }
@@ -614,7 +614,7 @@ static void on_map_shared(void *owner, uint32_t map_id, const struct fault *faul
 	note("%u is shared: %s; ", map_id, fault->text);
 }
 
-static void on_map_kept(void *owner, uint32_t map_id, const struct fault *fault)
+static void on_map_remove_failed(void *owner, uint32_t map_id, const struct fault *fault)
 {
 	note("kept %u; ", map_id);
 }
@@ -624,7 +624,7 @@ static void on_map_gone(void *owner, uint32_t map_id)
 	note("gone %u; ", map_id);
 }
 
-static void on_session_unheld(void *owner, uint32_t session_id, const struct fault *fault)
+static void on_session_hold_failed(void *owner, uint32_t session_id, const struct fault *fault)
 {
 	note("unheld %u: %s; ", session_id, fault->text);
 }
@@ -649,17 +649,17 @@ static void on_unit_attention(void *owner, uint32_t session_id, uint64_t lun, ui
 static const struct plane_events manager_events = {
 	.session_down = on_session_down,
 	.session_async = on_session_async,
-	.session_doubted = on_session_doubted,
-	.path_verdict = on_path_verdict,
-	.map_starved = on_map_starved,
+	.session_luns_suspect = on_session_luns_suspect,
+	.path_io_result = on_path_io_result,
+	.map_no_path_changed = on_map_no_path_changed,
 	.map_expired = on_map_expired,
 	.map_clients = on_map_clients,
-	.map_trouble = on_map_trouble,
+	.map_load_error = on_map_load_error,
 	.map_shared = on_map_shared,
-	.map_kept = on_map_kept,
+	.map_remove_failed = on_map_remove_failed,
 	.map_gone = on_map_gone,
 	.map_vanished = on_map_vanished,
-	.session_unheld = on_session_unheld,
+	.session_hold_failed = on_session_hold_failed,
 	.nexus_found = on_nexus_found,
 	.nexus_luns = on_nexus_luns,
 	.unit_attention = on_unit_attention,
@@ -728,7 +728,7 @@ void rig_attach(struct rig *rig, uint32_t id, uint32_t nexus)
 	attach(rig, id, nexus, false);
 }
 
-void rig_attach_crowded(struct rig *rig, uint32_t id, uint32_t nexus)
+void rig_attach_in_burst(struct rig *rig, uint32_t id, uint32_t nexus)
 {
 	attach(rig, id, nexus, true);
 }

@@ -69,7 +69,7 @@ void rig_turn(struct rig *rig);
 void rig_run(struct rig *rig, uint32_t ms);
 
 /** Assert that the log equals @expected, then clear it. */
-#define rig_heard(rig, expected)                              \
+#define rig_assert_log(rig, expected)                              \
 	do {                                                  \
 		assert_string_equal((rig)->log, (expected));  \
 		(rig)->log[0] = '\0';                         \
@@ -82,7 +82,7 @@ void rig_note(struct rig *rig, const char *format, ...) __attribute__((format(pr
  */
 void rig_attach(struct rig *rig, uint32_t id, uint32_t nexus);
 /** Like rig_attach(), during a login burst. */
-void rig_attach_crowded(struct rig *rig, uint32_t id, uint32_t nexus);
+void rig_attach_in_burst(struct rig *rig, uint32_t id, uint32_t nexus);
 void rig_attached(struct rig *rig, uint32_t id, uint32_t nexus);
 /** Call rig_attach() and rig_attached(), then clear the log. */
 void rig_up(struct rig *rig, uint32_t id, uint32_t nexus);

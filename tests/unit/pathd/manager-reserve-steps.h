@@ -23,11 +23,11 @@ static inline bool is_held(struct rig *rig)
 
 static inline size_t registrations(unsigned int lun, uint16_t node)
 {
-	return sim_unit_count(&reserve->units[lun], rig_node_key(node));
+	return sim_lun_count(&reserve->units[lun], rig_node_key(node));
 }
 
 /* Run the event loop for @ms, so that a test can check that something does not happen. */
-static inline void let_pass(uint64_t ms)
+static inline void run_event_loop_ms(uint64_t ms)
 {
 	uint64_t begun_us;
 	uint64_t now_us;
@@ -44,19 +44,19 @@ struct wanted_event {
 	bool seen;
 };
 
-static inline void look_at_event(void *owner, const struct manager_event *event)
+static inline void match_wanted_event(void *owner, const struct manager_event *event)
 {
 	struct wanted_event *wanted = owner;
 
 	wanted->seen |= strstr(event->text, wanted->text) != NULL;
 }
 
-static inline bool was_told(const char *text)
+static inline bool has_event_text(const char *text)
 {
 	struct wanted_event wanted = { text, false };
 	struct manager_subscription *subscription;
 
-	assert_int_equal(manager_subscribe(reserve->rig->manager, 0, look_at_event, &wanted,
+	assert_int_equal(manager_subscribe(reserve->rig->manager, 0, match_wanted_event, &wanted,
 					   &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
@@ -64,14 +64,14 @@ static inline bool was_told(const char *text)
 }
 
 /* Return the value at JSON pointer @path in the reservation list of @map (NULL: of all maps). */
-static inline const char *told_of(const char *map, const char *path)
+static inline const char *reservation_field(const char *map, const char *path)
 {
-	return rig_told(manager_describe_reservations(reserve->rig->manager, map), path);
+	return rig_json_field(manager_describe_reservations(reserve->rig->manager, map), path);
 }
 
 static inline void log_in_again(void)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_login(reserve->rig->manager, RIG_TARGET, NULL, 0, NULL, &reply,
@@ -81,9 +81,9 @@ static inline void log_in_again(void)
 	assert_int_equal(answer.code, 0);
 }
 
-static inline void give_order(const struct dsm_reservation_order *order, struct rig_answer *answer)
+static inline void run_reservation_request(const struct dsm_reservation_request *order, struct rig_command_result *answer)
 {
-	const struct manager_reservation_order change = { .order = *order, .who = "the test" };
+	const struct manager_reservation_request change = { .order = *order, .who = "the test" };
 	const struct manager_reply reply = rig_reply(answer);
 
 	assert_int_equal(manager_reservation_change(reserve->rig->manager, &change, &reply, NULL),
@@ -99,10 +99,10 @@ static inline bool all_are_joined(struct rig *rig)
 }
 
 /* The WWIDs sort in the reverse order of the LUN numbers. */
-static inline void share_three_units(uint32_t peers[3])
+static inline void share_three_luns(uint32_t peers[3])
 {
 	for (unsigned int lun = 0; lun < 3; lun++)
-		reserve->rig->units[lun] = (struct rig_unit){
+		reserve->rig->units[lun] = (struct rig_lun){
 			.present = true,
 			.naa = (uint8_t)(3 - lun),
 			.blocks = 2048,
@@ -123,12 +123,12 @@ static inline const char *name_of(unsigned int lun)
 }
 
 /* LUN 2, which is not checked here, has the lowest WWID. */
-static inline bool the_others_are_fenced(struct rig *rig)
+static inline bool luns_0_and_1_are_fenced(struct rig *rig)
 {
 	return registrations(0, 2) == 0 && registrations(1, 2) == 0;
 }
 
-static inline void lose_unit_two(void)
+static inline void make_lun_2_unreachable(void)
 {
 	struct rig *rig = reserve->rig;
 
@@ -137,7 +137,7 @@ static inline void lose_unit_two(void)
 		rig_lose(rig, session, PLANE_DOWN_RESET);
 }
 
-static inline bool all_but_two_are_back(struct rig *rig)
+static inline bool two_maps_have_all_paths(struct rig *rig)
 {
 	size_t whole = 0;
 
@@ -146,7 +146,7 @@ static inline bool all_but_two_are_back(struct rig *rig)
 	return whole == 2;
 }
 
-static inline void bring_unit_two_back(void)
+static inline void make_lun_2_reachable(void)
 {
 	struct rig *rig = reserve->rig;
 
@@ -156,9 +156,9 @@ static inline void bring_unit_two_back(void)
 			rig_lose(rig, session, PLANE_DOWN_RESET);
 }
 
-static inline void fence_node_two(struct rig_answer *answer)
+static inline void fence_node_two(struct rig_command_result *answer)
 {
-	give_order(&(struct dsm_reservation_order){ .verb = DSM_RESERVATION_FENCE,
+	run_reservation_request(&(struct dsm_reservation_request){ .verb = DSM_RESERVATION_FENCE,
 						    .key = rig_node_key(2) },
 		   answer);
 }

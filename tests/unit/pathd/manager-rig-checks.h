@@ -38,20 +38,20 @@ static inline size_t live_paths(struct rig *rig)
 	return live;
 }
 
-static inline bool has_four(struct rig *rig)
+static inline bool has_four_live_paths(struct rig *rig)
 {
 	return live_paths(rig) == 4 && rig_map(rig, NULL)->path_count == 4 &&
 	       status_of(rig).paths_usable == 4;
 }
 
-static inline bool has_three(struct rig *rig)
+static inline bool map_has_three_paths(struct rig *rig)
 {
 	return rig_map(rig, NULL)->path_count == 3;
 }
 
 static inline bool has_four_up(struct rig *rig)
 {
-	return status_of(rig).sessions_up == 4 && has_four(rig);
+	return status_of(rig).sessions_up == 4 && has_four_live_paths(rig);
 }
 
 /** Restart the manager as if the host had rebooted: only persistent logins are restored. */

@@ -30,7 +30,7 @@ static const struct idl_type *type_of(const struct idl *idl, const char *method,
 size_t rig_check_interface(const char *method, size_t field, struct json_object *list)
 {
 	const size_t count = json_object_array_length(list);
-	struct idl_complaint complaint;
+	struct idl_violation complaint;
 	struct idl *idl = parse();
 
 	for (size_t i = 0; i < count; i++)
@@ -42,7 +42,7 @@ size_t rig_check_interface(const char *method, size_t field, struct json_object 
 	return count;
 }
 
-bool rig_interface_has_word(const char *method, const char *member, const char *word)
+bool rig_interface_has_value(const char *method, const char *member, const char *word)
 {
 	struct idl *idl = parse();
 	const struct idl_type *type = type_of(idl, method, 0);

@@ -20,4 +20,4 @@ size_t rig_check_interface(const char *method, size_t field, struct json_object 
  * rig_interface_has_value - check whether the interface allows the enum value @word for @member of
  * the objects in the first output parameter of @method.
  */
-bool rig_interface_has_word(const char *method, const char *member, const char *word);
+bool rig_interface_has_value(const char *method, const char *member, const char *word);

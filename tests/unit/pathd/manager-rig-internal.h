@@ -18,4 +18,4 @@ extern const struct plane_ops rig_plane;
 void rig_make_kernel_plane(struct rig *rig);
 
 /** Set the rig that the fake data plane uses. Call this before the data plane is opened. */
-void rig_plane_belongs_to(struct rig *rig);
+void rig_plane_set_rig(struct rig *rig);

@@ -39,7 +39,7 @@ static int kernel_open(const struct plane_config *config, struct plane **out, st
 	return rig_plane.open(config, out, fault);
 }
 
-static void leave_session(struct rig_kernel *kernel, const struct rig_session *session)
+static void add_found_session(struct rig_kernel *kernel, const struct rig_session *session)
 {
 	struct rig_found *left = &kernel->found[kernel->found_count++];
 
@@ -88,7 +88,7 @@ void rig_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns
 	add_port(&rig->kernel, &found, luns);
 }
 
-void rig_tell_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns)
+void rig_hotplug_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns)
 {
 	const struct plane_found found = describe_port(key, name);
 
@@ -105,7 +105,7 @@ static void kernel_close(struct plane *plane)
 
 		assert_null(session->login_events);
 		if (session->kept)
-			leave_session(kernel, session);
+			add_found_session(kernel, session);
 		if (session->is_port)
 			add_port(kernel, &session->found, session->luns);
 	}
@@ -132,7 +132,7 @@ static int kernel_attach(struct plane *plane, const struct plane_session_config 
 	return rig_plane.session_attach(plane, config, negotiated, fd, fault);
 }
 
-static void session_forget(struct plane *plane, uint32_t session_id)
+static void session_discard(struct plane *plane, uint32_t session_id)
 {
 	the_rig->sessions[session_id].kept = false;
 	if (the_rig->sessions[session_id].is_port)
@@ -236,7 +236,7 @@ static int login_open(struct plane *plane, uint32_t session_id, int fd,
 		return fault_set(fault, -ENOENT, "the rig does not know the session");
 	assert_null(session->login_events);
 	assert_int_equal(session->nexus, 0);
-	session->carried_logins++;
+	session->kernel_logins++;
 	session->login_events = events;
 	session->login_owner = owner;
 	session->login_length = 0;
@@ -278,11 +278,11 @@ static size_t nexus_luns(struct plane *plane, uint32_t session_id, uint64_t *lun
 	return count;
 }
 
-static void unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun)
+static void lun_delete(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	const struct rig_map *map;
 
-	the_rig->kernel.unit_forgets++;
+	the_rig->kernel.lun_deletes++;
 	the_rig->sessions[session_id].luns &= ~(1U << (lun >> 48));
 	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
 		for (size_t i = 0; map->present && i < map->path_count; i++)
@@ -290,7 +290,7 @@ static void unit_forget(struct plane *plane, uint32_t session_id, uint64_t lun)
 				     map->paths[i].lun == lun);
 }
 
-static bool unit_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
+static bool lun_is_gone(struct plane *plane, uint32_t session_id, uint64_t lun)
 {
 	return !((the_rig->sessions[session_id].luns | the_rig->kernel.ending_luns) & (1U << (lun >> 48)));
 }
@@ -306,12 +306,12 @@ static bool session_sid(struct plane *plane, uint32_t session_id, uint32_t *sid)
 	return true;
 }
 
-static void unit_device(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
+static void lun_device_name(struct plane *plane, uint32_t session_id, uint64_t lun, char name[32])
 {
 	snprintf(name, 32, "sd%c%u", (char)('a' + session_id % 26), (unsigned int)(lun >> 48));
 }
 
-static void unit_identity(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])
+static void lun_udev_serial(struct plane *plane, uint32_t session_id, uint64_t lun, char text[264])
 {
 	snprintf(text, 264, "%s", the_rig->kernel.udev_identity);
 }
@@ -336,19 +336,19 @@ static bool is_used(uint32_t map_id)
 	return the_rig->kernel.used_map == 0 || the_rig->kernel.used_map == map_id;
 }
 
-static void map_look(struct plane *plane, uint32_t map_id)
+static void map_refresh_clients(struct plane *plane, uint32_t map_id)
 {
 	struct rig_kernel *kernel = &the_rig->kernel;
 
 	kernel->looks++;
-	if (kernel->looks_hang)
+	if (kernel->user_checks_hang)
 		return;
 	kernel->looked_at[kernel->looked_count++] = map_id;
 	sd_event_source_set_enabled(kernel->turn, SD_EVENT_ONESHOT);
 }
 
 /* Return true if a previous daemon created the map. */
-static bool was_left(const struct rig_map *map)
+static bool is_preexisting(const struct rig_map *map)
 {
 	return map->present && map->id == 0;
 }
@@ -359,7 +359,7 @@ static bool map_found(struct plane *plane, const char *identity, char name[PLANE
 
 	snprintf(name, PLANE_NAME_MAX, "%s", the_rig->kernel.found_name);
 	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
-		if (was_left(map) && strcmp(map->identity, identity) == 0)
+		if (is_preexisting(map) && strcmp(map->identity, identity) == 0)
 			snprintf(name, PLANE_NAME_MAX, "%s", map->name);
 	return name[0] != '\0';
 }
@@ -370,7 +370,7 @@ static bool map_found_table(struct plane *plane, const char *identity, uint64_t 
 	const struct rig_map *map;
 
 	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++) {
-		if (!was_left(map) || strcmp(map->identity, identity) != 0)
+		if (!is_preexisting(map) || strcmp(map->identity, identity) != 0)
 			continue;
 		*size_bytes = map->blocks * 512;
 		*read_only = map->unit.read_only;
@@ -380,14 +380,14 @@ static bool map_found_table(struct plane *plane, const char *identity, uint64_t 
 }
 
 /* This relies on adopted sessions getting the ids that they had before the restart. */
-static void unit_map(struct plane *plane, uint32_t session_id, uint64_t lun,
+static void lun_map_wwid(struct plane *plane, uint32_t session_id, uint64_t lun,
 		     char identity[PLANE_NAME_MAX])
 {
 	const struct rig_map *map;
 
 	identity[0] = '\0';
 	for (map = the_rig->maps; map < the_rig->maps + ARRAY_SIZE(the_rig->maps); map++)
-		for (size_t i = 0; was_left(map) && i < map->path_count + map->idle_count; i++) {
+		for (size_t i = 0; is_preexisting(map) && i < map->path_count + map->idle_count; i++) {
 			const struct plane_path *path =
 				i < map->path_count ? &map->paths[i] : &map->idle_paths[i - map->path_count];
 
@@ -434,12 +434,12 @@ static int on_turn(sd_event_source *source, void *owner)
 		return 0;
 	for (size_t i = 0; i < kernel->removal_count; i++) {
 		if (rig_map_by_id(the_rig, kernel->removals[i]))
-			the_rig->events->map_kept(the_rig->manager, kernel->removals[i], &in_use);
+			the_rig->events->map_remove_failed(the_rig->manager, kernel->removals[i], &in_use);
 		else
 			the_rig->events->map_gone(the_rig->manager, kernel->removals[i]);
 	}
 	kernel->removal_count = 0;
-	if (kernel->looked_count > 0 && kernel->looks == kernel->users_go_after)
+	if (kernel->looked_count > 0 && kernel->looks == kernel->users_close_after)
 		kernel->users = 0;
 	for (size_t i = 0; i < kernel->looked_count; i++)
 		the_rig->events->map_clients(the_rig->manager, kernel->looked_at[i],
@@ -448,9 +448,9 @@ static int on_turn(sd_event_source *source, void *owner)
 	return 0;
 }
 
-static void unit_expect(struct plane *plane, const char *identity, bool expected)
+static void lun_expect(struct plane *plane, const char *identity, bool expected)
 {
-	snprintf(the_rig->kernel.expected_unit, sizeof(the_rig->kernel.expected_unit), "%s",
+	snprintf(the_rig->kernel.expected_wwid, sizeof(the_rig->kernel.expected_wwid), "%s",
 		 expected ? identity : "");
 }
 
@@ -475,11 +475,11 @@ void rig_make_kernel_plane(struct rig *rig)
 	the_rig = rig;
 	rig->ops = rig_plane;
 	rig->ops.halt = NULL;
-	rig->nothing_lost = true;
+	rig->no_unacked_writes = true;
 	rig->ops.open = kernel_open;
 	rig->ops.close = kernel_close;
 	rig->ops.session_attach = kernel_attach;
-	rig->ops.session_forget = session_forget;
+	rig->ops.session_discard = session_discard;
 	rig->ops.found = found;
 	rig->ops.nexus_adopt = nexus_adopt;
 	rig->ops.adoption_end = adoption_end;
@@ -487,23 +487,23 @@ void rig_make_kernel_plane(struct rig *rig)
 	rig->ops.login_send = login_send;
 	rig->ops.login_close = login_close;
 	rig->ops.nexus_luns = nexus_luns;
-	rig->ops.unit_forget = unit_forget;
-	rig->ops.unit_forget_unused = unit_forget;
-	rig->ops.unit_gone = unit_gone;
+	rig->ops.lun_delete = lun_delete;
+	rig->ops.lun_delete_unused = lun_delete;
+	rig->ops.lun_is_gone = lun_is_gone;
 	rig->ops.session_device = session_device;
 	rig->ops.session_sid = session_sid;
-	rig->ops.unit_device = unit_device;
-	rig->ops.unit_identity = unit_identity;
+	rig->ops.lun_device_name = lun_device_name;
+	rig->ops.lun_udev_serial = lun_udev_serial;
 	rig->ops.map_device = map_device;
 	rig->ops.map_ready = map_ready;
 	rig->ops.map_ready_ms = 4000;
 	rig->ops.map_remove = kernel_map_remove;
-	rig->ops.map_look = map_look;
+	rig->ops.map_refresh_clients = map_refresh_clients;
 	rig->ops.check_disks = check_disks;
 	rig->ops.map_expect = map_expect;
-	rig->ops.unit_expect = unit_expect;
+	rig->ops.lun_expect = lun_expect;
 	rig->ops.map_found = map_found;
 	rig->ops.map_found_table = map_found_table;
-	rig->ops.unit_map = unit_map;
+	rig->ops.lun_map_wwid = lun_map_wwid;
 	rig->ops.unit_stalled = unit_stalled;
 }

@@ -34,19 +34,19 @@ struct plane {
 
 static struct rig *the_rig;
 
-void rig_plane_belongs_to(struct rig *rig)
+void rig_plane_set_rig(struct rig *rig)
 {
 	the_rig = rig;
 }
 
-void rig_doubt(struct rig *rig, uint32_t session_id)
+void rig_report_lun_change(struct rig *rig, uint32_t session_id)
 {
-	rig->events->session_doubted(rig->manager, session_id, ++rig->doubts);
+	rig->events->session_luns_suspect(rig->manager, session_id, ++rig->doubts);
 }
 
 /* ---- SCSI ---- */
 
-static struct rig_unit *unit_at(struct rig *rig, uint64_t lun)
+static struct rig_lun *lun_at(struct rig *rig, uint64_t lun)
 {
 	const uint64_t number = lun >> 48;
 
@@ -65,7 +65,7 @@ static void sense(struct plane_result *result, uint8_t key, uint8_t asc, uint8_t
 	result->sense[13] = ascq;
 }
 
-static bool is_shown(const struct rig *rig, const struct rig_session *session)
+static bool initiator_sees_luns(const struct rig *rig, const struct rig_session *session)
 {
 	return !rig->shown_to || strcmp(rig->shown_to, session->names.initiator_name) == 0;
 }
@@ -124,7 +124,7 @@ static size_t report_groups(const struct rig *rig, uint8_t *data)
 	return length;
 }
 
-static size_t inquiry(const struct rig *rig, const struct rig_unit *unit,
+static size_t inquiry(const struct rig *rig, const struct rig_lun *unit,
 		      const struct plane_command *command, uint8_t *data)
 {
 	const uint8_t *cdb = command->cdb;
@@ -163,7 +163,7 @@ static size_t inquiry(const struct rig *rig, const struct rig_unit *unit,
 	return rig->alua ? add_port(data, 24, command->session_id) : 24;
 }
 
-static size_t capacity(const struct rig_unit *unit, const struct rig_view *view, uint8_t *data)
+static size_t capacity(const struct rig_lun *unit, const struct rig_view *view, uint8_t *data)
 {
 	put_be64(data, (view->blocks ? view->blocks : unit->blocks) - 1);
 	put_be32(data + 8, 512);
@@ -203,7 +203,7 @@ static void run_command(struct rig *rig, struct plane_command *command,
 			struct plane_result *result)
 {
 	struct rig_session *session = &rig->sessions[command->session_id];
-	struct rig_unit *unit = is_shown(rig, session) ? unit_at(rig, command->lun) : NULL;
+	struct rig_lun *unit = initiator_sees_luns(rig, session) ? lun_at(rig, command->lun) : NULL;
 	const struct rig_view *view = &rig->views[command->session_id];
 	uint8_t data[8192] = { 0 };
 	size_t length = 0;
@@ -225,8 +225,8 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		return;
 	}
 	if (command->cdb[0] == SCSI_REPORT_LUNS) {
-		length = report_luns(rig, view, is_shown(rig, session), data);
-		session->attention_due &= !rig->lists_end_attentions;
+		length = report_luns(rig, view, initiator_sees_luns(rig, session), data);
+		session->attention_due &= !rig->report_luns_clears_ua;
 		rig->lists++;
 	} else if (session->deaf || (unit && unit->timed_out)) {
 		result->outcome = PLANE_OUTCOME_TIMEOUT;
@@ -241,11 +241,11 @@ static void run_command(struct rig *rig, struct plane_command *command,
 	} else if (session->attention_due && unit->attention_asc != 0 &&
 		   command->cdb[0] != SCSI_INQUIRY) {
 		session->attention_due = false;
-		if (rig->kernel.tells_attentions)
+		if (rig->kernel.reports_attentions)
 			rig->events->unit_attention(rig->manager, command->session_id, command->lun,
 						    unit->attention_asc, unit->attention_ascq);
 		if (unit->attention_asc == 0x3f && !command->bring_up)
-			rig_doubt(rig, command->session_id);
+			rig_report_lun_change(rig, command->session_id);
 		sense(result, 6, unit->attention_asc, unit->attention_ascq);
 		return;
 	} else if (command->cdb[0] == SCSI_INQUIRY && (command->cdb[1] & 1) && unit->nameless) {
@@ -274,7 +274,7 @@ static void run_command(struct rig *rig, struct plane_command *command,
 			sense(result, 5, 0x94, 1);
 			return;
 		}
-		if (rig->takes_over) {
+		if (rig->alua_transitioning) {
 			sense(result, 2, 0x04, 0x0a);
 			return;
 		}
@@ -301,14 +301,14 @@ static void run_command(struct rig *rig, struct plane_command *command,
 		memcpy(command->data, data, result->transferred);
 }
 
-static void count_out(struct rig *rig, const struct pending_command *pending)
+static void update_max_batch(struct rig *rig, const struct pending_command *pending)
 {
 	unsigned int out = 0;
 
 	for (; pending; pending = pending->next)
 		out += pending->command->session_id == 1;
-	if (out > rig->most_out)
-		rig->most_out = out;
+	if (out > rig->max_batch_commands)
+		rig->max_batch_commands = out;
 }
 
 static int on_turn(sd_event_source *source, void *owner)
@@ -330,15 +330,15 @@ static int on_turn(sd_event_source *source, void *owner)
 	}
 	plane->down_count = 0;
 	if (plane->doubted != 0)
-		rig_doubt(rig, plane->doubted);
+		rig_report_lun_change(rig, plane->doubted);
 	plane->doubted = 0;
 	/* Commands that the completion callbacks submit run in the next iteration. */
 	pending = plane->first;
 	plane->first = NULL;
 	plane->last = &plane->first;
-	count_out(rig, pending);
+	update_max_batch(rig, pending);
 	while (pending) {
-		struct plane_result result = { .outcome = PLANE_OUTCOME_ANSWERED };
+		struct plane_result result = { .outcome = PLANE_OUTCOME_RESPONSE };
 		struct pending_command *next = pending->next;
 
 		run_command(rig, pending->command, &result);
@@ -422,7 +422,7 @@ static void session_drop(struct plane *plane, uint32_t session_id)
 	report_down(plane, session_id, PLANE_DOWN_DROPPED);
 }
 
-static void session_proven(struct plane *plane, uint32_t session_id, uint32_t nexus,
+static void session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			   const uint64_t *lun)
 {
 	plane->rig->sessions[session_id].proven = nexus;
@@ -439,18 +439,18 @@ static void session_barrier(struct plane *plane, uint32_t session_id, uint64_t l
 }
 
 /* Report unacknowledged writes to LUN 0, or to all LUNs, as the rig's settings specify. */
-static size_t session_lost(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
+static size_t session_unacked_luns(struct plane *plane, uint32_t session_id, uint64_t *luns, size_t max)
 {
 	const struct rig *rig = plane->rig;
 	size_t count = 0;
 
 	for (size_t lun = 0; lun < RIG_LUNS; lun++)
-		if (lun == 0 || (rig->all_lost && rig->units[lun].present))
+		if (lun == 0 || (rig->all_luns_unacked && rig->units[lun].present))
 			luns[count++] = lun << 48;
-	return rig->nothing_lost || rig->sessions[session_id].left ? 0 : count;
+	return rig->no_unacked_writes || rig->sessions[session_id].left ? 0 : count;
 }
 
-static void session_doubt(struct plane *plane, uint32_t session_id)
+static void session_revalidate(struct plane *plane, uint32_t session_id)
 {
 	plane->doubted = session_id;
 	sd_event_source_set_enabled(plane->source, SD_EVENT_ONESHOT);
@@ -458,7 +458,7 @@ static void session_doubt(struct plane *plane, uint32_t session_id)
 
 static void execute(struct plane *plane, struct plane_command *command)
 {
-	struct rig_unit *unit = unit_at(plane->rig, command->lun);
+	struct rig_lun *unit = lun_at(plane->rig, command->lun);
 	struct pending_command *pending;
 
 	if (plane->rig->stall_ms > 0 && command->bring_up && command->cdb[0] == SCSI_TEST_UNIT_READY) {
@@ -485,7 +485,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 }
 
 /* Return the slot of this map, of a previous daemon's map with the same name, or a free slot. */
-static struct rig_map *place_for(struct rig *rig, const struct plane_map_config *config)
+static struct rig_map *map_slot_for(struct rig *rig, const struct plane_map_config *config)
 {
 	struct rig_map *map = rig_map_by_id(rig, config->map_id);
 
@@ -501,7 +501,7 @@ static struct rig_map *place_for(struct rig *rig, const struct plane_map_config 
 static int map_publish(struct plane *plane, const struct plane_map_config *config,
 		       struct fault *fault)
 {
-	struct rig_map *map = place_for(plane->rig, config);
+	struct rig_map *map = map_slot_for(plane->rig, config);
 
 	assert_true(config->path_count <= RIG_PATHS);
 	map->present = true;
@@ -547,7 +547,7 @@ static bool session_stats(struct plane *plane, uint32_t session_id,
 	plane->rig->stats_read++;
 	memset(out, 0, sizeof(*out));
 	out->nexus = plane->rig->sessions[session_id].nexus;
-	out->lost_units = plane->rig->writes_are_out;
+	out->unacked_lun_count = plane->rig->has_writes_in_flight;
 	out->time2wait_s = plane->rig->sessions[session_id].time2wait_s;
 	return true;
 }
@@ -582,10 +582,10 @@ const struct plane_ops rig_plane = {
 	.session_retime = session_retime,
 	.session_logout = session_logout,
 	.session_drop = session_drop,
-	.session_proven = session_proven,
-	.session_lost = session_lost,
+	.session_drained = session_drained,
+	.session_unacked_luns = session_unacked_luns,
 	.session_barrier = session_barrier,
-	.session_doubt = session_doubt,
+	.session_revalidate = session_revalidate,
 	.execute = execute,
 	.map_publish = map_publish,
 	.map_remove = map_remove,

@@ -29,12 +29,12 @@ static inline int set_up_kernel(void **state)
 /** Runs `pathctl rescan` on one session, or on all if @session_id is 0. */
 static inline void rescan(struct rig *rig, uint32_t session_id)
 {
-	const struct manager_which which = {
+	const struct manager_session_selector which = {
 		.all = session_id == 0,
 		.has_session = session_id != 0,
 		.session_id = session_id,
 	};
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_rescan(rig->manager, &which, &reply, NULL), 0);
@@ -78,7 +78,7 @@ static inline void take_down(struct rig *rig, uint32_t session_id)
 {
 	const size_t up = status_of(rig).sessions_up;
 
-	rig->portals[session_id - 1].manner = RIG_REFUSES;
+	rig->portals[session_id - 1].behavior = RIG_REFUSES;
 	rig_lose(rig, session_id, PLANE_DOWN_RESET);
 	RUN_UNTIL(rig, status_of(rig).sessions_up == up - 1);
 	rig_run(rig, NULL);
@@ -86,7 +86,7 @@ static inline void take_down(struct rig *rig, uint32_t session_id)
 
 static inline void bring_up(struct rig *rig, uint32_t session_id)
 {
-	rig->portals[session_id - 1].manner = RIG_ANSWERS;
-	RUN_UNTIL(rig, strcmp(rig_session_told(rig, session_id, "state"), "up") == 0);
+	rig->portals[session_id - 1].behavior = RIG_PORTAL_ACCEPTS;
+	RUN_UNTIL(rig, strcmp(rig_session_field(rig, session_id, "state"), "up") == 0);
 	rig_run(rig, NULL);
 }

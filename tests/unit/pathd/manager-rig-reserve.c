@@ -28,7 +28,7 @@ static struct rig_reserve *the_reserve;
 
 /* ---- command execution ---- */
 
-static bool is_change(const struct plane_command *command)
+static bool is_pr_out(const struct plane_command *command)
 {
 	return command->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT;
 }
@@ -48,7 +48,7 @@ static uint32_t login_of(struct rig_reserve *reserve, unsigned int lun, uint32_t
 	for (size_t i = 0; i < sizeof(session->isid); i++)
 		port.isid = port.isid << 8 | session->isid[i];
 	nexus->nexus = session->nexus;
-	nexus->login = sim_unit_login(&reserve->units[lun], &port);
+	nexus->login = sim_lun_login(&reserve->units[lun], &port);
 	return nexus->login;
 }
 
@@ -57,7 +57,7 @@ static void confirm(struct rig_reserve *reserve, unsigned int lun)
 	struct rig_nexus *nexus;
 
 	for (nexus = reserve->nexuses[lun]; nexus < reserve->nexuses[lun] + RIG_SESSIONS; nexus++)
-		if (nexus->login != 0 && sim_unit_key(&reserve->units[lun], nexus->login) != 0)
+		if (nexus->login != 0 && sim_lun_key(&reserve->units[lun], nexus->login) != 0)
 			nexus->confirmed = nexus->nexus;
 }
 
@@ -73,7 +73,7 @@ static void check_stored(struct rig_reserve *reserve)
 	store_image_free(&image);
 }
 
-static void note_change(struct rig_reserve *reserve, unsigned int lun, const uint8_t *cdb,
+static void record_pr_out(struct rig_reserve *reserve, unsigned int lun, const uint8_t *cdb,
 			const uint8_t *data)
 {
 	const enum scsi_pr_out action = (enum scsi_pr_out)(cdb[1] & 0x1f);
@@ -88,7 +88,7 @@ static void note_change(struct rig_reserve *reserve, unsigned int lun, const uin
 	reserve->changes++;
 }
 
-static void answer_with(struct plane_result *result, const struct sim_answer *answer)
+static void fill_result(struct plane_result *result, const struct sim_response *answer)
 {
 	result->status = answer->status;
 	result->transferred = (uint32_t)answer->data_length;
@@ -112,7 +112,7 @@ static void run_command(struct rig_reserve *reserve, const struct sent *sent,
 		.data_out_length = command->data_out ? command->data_length : 0,
 		.data_in = command->data_out ? NULL : command->data,
 	};
-	struct sim_answer answer = { 0 };
+	struct sim_response answer = { 0 };
 	uint32_t login;
 
 	assert_true(lun < RIG_LUNS);
@@ -122,16 +122,16 @@ static void run_command(struct rig_reserve *reserve, const struct sent *sent,
 	}
 	login = login_of(reserve, lun, command->session_id);
 	if (command->reset) {
-		assert_true(sim_unit_reset(&reserve->units[lun], login));
+		assert_true(sim_lun_reset(&reserve->units[lun], login));
 		return;
 	}
-	if (is_change(command))
-		note_change(reserve, lun, command->cdb, command->data);
-	assert_true(sim_unit_execute(&reserve->units[lun], login, &order, &answer));
-	if (!is_change(command) && answer.status == SCSI_GOOD &&
+	if (is_pr_out(command))
+		record_pr_out(reserve, lun, command->cdb, command->data);
+	assert_true(sim_lun_execute(&reserve->units[lun], login, &order, &answer));
+	if (!is_pr_out(command) && answer.status == SCSI_GOOD &&
 	    (command->cdb[1] & 0x1f) == SCSI_PR_READ_KEYS)
 		confirm(reserve, lun);
-	answer_with(result, &answer);
+	fill_result(result, &answer);
 }
 
 /* ---- plane_ops ---- */
@@ -143,14 +143,14 @@ static int on_turn(sd_event_source *source, void *owner)
 	struct sent *after;
 
 	list_for_each_safe(sent, after, &reserve->commands, node) {
-		struct plane_result result = { .outcome = PLANE_OUTCOME_ANSWERED };
+		struct plane_result result = { .outcome = PLANE_OUTCOME_RESPONSE };
 
-		if (reserve->hold && is_change(sent->command)) {
+		if (reserve->hold && is_pr_out(sent->command)) {
 			if (reserve->passes == 0)
 				continue;
 			reserve->passes--;
 		}
-		reserve->held -= is_change(sent->command);
+		reserve->held -= is_pr_out(sent->command);
 		list_remove(&sent->node);
 		run_command(reserve, sent, &result);
 		sent->command->done(sent->command, &result);
@@ -159,7 +159,7 @@ static int on_turn(sd_event_source *source, void *owner)
 	return 0;
 }
 
-void rig_reserve_go_on(struct rig_reserve *reserve)
+void rig_reserve_resume(struct rig_reserve *reserve)
 {
 	reserve->hold = false;
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
@@ -176,7 +176,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 	struct rig_reserve *reserve = the_reserve;
 	struct sent *sent;
 
-	if (!command->reset && !is_change(command) &&
+	if (!command->reset && !is_pr_out(command) &&
 	    command->cdb[0] != SCSI_PERSISTENT_RESERVE_IN) {
 		rig_plane.execute(plane, command);
 		return;
@@ -185,7 +185,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 	assert_non_null(sent);
 	sent->command = command;
 	sent->nexus = reserve->rig->sessions[command->session_id].nexus;
-	reserve->held += is_change(command);
+	reserve->held += is_pr_out(command);
 	list_append(&reserve->commands, &sent->node);
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
 }
@@ -234,7 +234,7 @@ struct rig_reserve *rig_reserve_new(uint32_t quirks)
 	reserve->rig = rig_new();
 	list_init(&reserve->commands);
 	for (size_t i = 0; i < RIG_LUNS; i++)
-		sim_unit_init(&reserve->units[i], quirks);
+		sim_lun_init(&reserve->units[i], quirks);
 	assert_true(sd_event_add_defer(reserve->rig->event, &reserve->turn, on_turn, reserve) >= 0);
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_OFF);
 	the_reserve = reserve;
@@ -264,11 +264,11 @@ void rig_reserve_free(struct rig_reserve *reserve)
 uint32_t rig_peer(struct rig_reserve *reserve, unsigned int lun, uint64_t key)
 {
 	const struct sim_port port = { "iqn.2026-01.org.example:peer", 1, 1 };
-	const uint32_t login = sim_unit_login(&reserve->units[lun], &port);
+	const uint32_t login = sim_lun_login(&reserve->units[lun], &port);
 	uint32_t result = 0x062900; /* unit attention of a new login */
 
 	while (result >> 16 == 6)
-		result = sim_unit_change(&reserve->units[lun], login, SCSI_PR_REGISTER_AND_IGNORE,
+		result = sim_lun_pr_out(&reserve->units[lun], login, SCSI_PR_REGISTER_AND_IGNORE,
 					 SCSI_PR_TYPE_NONE, 0, key);
 	assert_int_equal(result, 0);
 	return login;

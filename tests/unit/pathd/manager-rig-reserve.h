@@ -20,7 +20,7 @@ static inline uint64_t rig_node_key(uint16_t node)
 
 struct rig_reserve {
 	struct rig *rig;
-	struct sim_unit units[RIG_LUNS];
+	struct sim_lun units[RIG_LUNS];
 	struct rig_nexus {
 		uint32_t login;     /* login handle of the simulated LUN */
 		uint32_t nexus;     /* nexus number that ->login belongs to */
@@ -46,7 +46,7 @@ struct rig_reserve *rig_reserve_new(uint32_t quirks);
 void rig_reserve_free(struct rig_reserve *reserve);
 
 /** Stop holding commands and execute the held ones. */
-void rig_reserve_go_on(struct rig_reserve *reserve);
+void rig_reserve_resume(struct rig_reserve *reserve);
 /** Execute only the first held command. The remaining and later commands stay held. */
 void rig_reserve_pass_one(struct rig_reserve *reserve);
 

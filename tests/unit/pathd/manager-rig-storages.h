@@ -45,7 +45,7 @@ static inline void log_in(struct rig *rig, const char *target, unsigned int port
 {
 	char address[32];
 	const char *const addresses[] = { rig_portal_name(rig, portal, address) };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_target_add(rig->manager, target, addresses, 1, NULL, &reply, NULL),
@@ -65,7 +65,7 @@ struct search {
 	size_t maps;
 };
 
-static inline const char *told_by(struct json_object *list, size_t index, const char *member)
+static inline const char *list_item_field(struct json_object *list, size_t index, const char *member)
 {
 	return json_object_get_string(
 		json_object_object_get(json_object_array_get_idx(list, index), member));
@@ -79,11 +79,11 @@ static inline struct search search(struct rig *rig, const char *target)
 	struct search result = { .maps = json_object_array_length(maps) };
 
 	for (size_t i = 0; i < json_object_array_length(paths); i++)
-		if (strcmp(told_by(paths, i, "target"), target) == 0)
-			strcpy(result.map, told_by(paths, i, "map"));
+		if (strcmp(list_item_field(paths, i, "target"), target) == 0)
+			strcpy(result.map, list_item_field(paths, i, "map"));
 	for (size_t i = 0; i < result.maps; i++)
-		if (strcmp(told_by(maps, i, "name"), result.map) == 0)
-			strcpy(result.identity, told_by(maps, i, "identity"));
+		if (strcmp(list_item_field(maps, i, "name"), result.map) == 0)
+			strcpy(result.identity, list_item_field(maps, i, "identity"));
 	json_object_put(paths);
 	json_object_put(maps);
 	return result;
@@ -96,7 +96,7 @@ struct refusals {
 	char hint[FAULT_TEXT_MAX];
 };
 
-static inline void take_refusal(void *owner, const struct manager_refusal_view *view)
+static inline void record_refusal(void *owner, const struct manager_refusal_view *view)
 {
 	struct refusals *refusals = owner;
 
@@ -110,6 +110,6 @@ static inline struct refusals refusals_of(struct rig *rig)
 {
 	struct refusals refusals = { 0 };
 
-	manager_visit_refusals(rig->manager, 32, take_refusal, &refusals);
+	manager_visit_refusals(rig->manager, 32, record_refusal, &refusals);
 	return refusals;
 }

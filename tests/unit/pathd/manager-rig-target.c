@@ -48,7 +48,7 @@ static void close_connection(struct rig_connection *connection)
 	free(connection);
 }
 
-static void answer(struct rig_connection *connection, uint8_t *bhs, const char *text,
+static void send_response(struct rig_connection *connection, uint8_t *bhs, const char *text,
 		   size_t text_length)
 {
 	uint8_t pdu[BHS_BYTES + DATA_MAX + 4] = { 0 };
@@ -81,7 +81,7 @@ static size_t add_text(char *out, size_t at, const char *text)
 	return at + strlen(text) + 1;
 }
 
-static bool has_another(const struct rig_connection *connection, const char *key, const char *value)
+static bool has_other_value(const struct rig_connection *connection, const char *key, const char *value)
 {
 	char pair[256];
 
@@ -91,12 +91,12 @@ static bool has_another(const struct rig_connection *connection, const char *key
 	return !has_key(connection, pair);
 }
 
-static bool is_stranger(const struct rig_connection *connection)
+static bool is_unauthorized(const struct rig_connection *connection)
 {
 	return (connection->portal->only_md5 && has_key(connection, "CHAP_A=") &&
 		!has_key(connection, "CHAP_A=5")) ||
-	       has_another(connection, "CHAP_N=", connection->portal->user) ||
-	       has_another(connection, "InitiatorName=", connection->portal->initiator);
+	       has_other_value(connection, "CHAP_N=", connection->portal->user) ||
+	       has_other_value(connection, "InitiatorName=", connection->portal->initiator);
 }
 
 static void on_login(struct rig_connection *connection)
@@ -111,7 +111,7 @@ static void on_login(struct rig_connection *connection)
 	memcpy(bhs + 8, request + 8, 6);
 	put_be16(bhs + 14, 1);
 	memcpy(bhs + 16, request + 16, 4);
-	if (portal->lists_freely && has_key(connection, "SessionType=Discovery") &&
+	if (portal->open_discovery && has_key(connection, "SessionType=Discovery") &&
 	    has_key(connection, "AuthMethod="))
 		length = add_text(text, length, "AuthMethod=None");
 	else if (has_key(connection, "AuthMethod=CHAP"))
@@ -126,19 +126,19 @@ static void on_login(struct rig_connection *connection)
 	if (has_key(connection, "InitiatorName="))
 		length += 1 + (size_t)sprintf(text + length, "TargetPortalGroupTag=%u",
 					      portal->tag);
-	if (portal->manner == RIG_DENIES || portal->manner == RIG_FAILS) {
+	if (portal->behavior == RIG_DENIES || portal->behavior == RIG_FAILS) {
 		bhs[1] = 0;
-		put_be16(bhs + 36, portal->manner == RIG_DENIES ? 0x0202 : 0x0301);
-		answer(connection, bhs, text, 0);
+		put_be16(bhs + 36, portal->behavior == RIG_DENIES ? 0x0202 : 0x0301);
+		send_response(connection, bhs, text, 0);
 		return;
 	}
-	if (has_another(connection, "TargetName=", portal->rig->spelling)) {
+	if (has_other_value(connection, "TargetName=", portal->rig->spelling)) {
 		bhs[1] = 0;
 		put_be16(bhs + 36, 0x0203);
-		answer(connection, bhs, text, 0);
+		send_response(connection, bhs, text, 0);
 		return;
 	}
-	if (is_stranger(connection)) {
+	if (is_unauthorized(connection)) {
 		portal->strangers++;
 		if (portal->hangs_up) {
 			close_connection(connection);
@@ -146,18 +146,18 @@ static void on_login(struct rig_connection *connection)
 		}
 		bhs[1] = 0;
 		put_be16(bhs + 36, 0x0201);
-		answer(connection, bhs, text, 0);
+		send_response(connection, bhs, text, 0);
 		return;
 	}
-	if (portal->manner == RIG_MOVED || portal->manner == RIG_MOVED_FOR_GOOD) {
+	if (portal->behavior == RIG_MOVED || portal->behavior == RIG_MOVED_PERMANENTLY) {
 		const struct rig *rig = portal->rig;
 		const size_t next = (size_t)(portal - rig->portals + 1) % RIG_PORTALS;
 
 		bhs[1] = 0;
-		put_be16(bhs + 36, portal->manner == RIG_MOVED ? 0x0101 : 0x0102);
+		put_be16(bhs + 36, portal->behavior == RIG_MOVED ? 0x0101 : 0x0102);
 		length = (size_t)snprintf(text, sizeof(text), "TargetAddress=127.0.0.1:%u",
 					  rig->portals[next].port) + 1;
-		answer(connection, bhs, text, length);
+		send_response(connection, bhs, text, length);
 		return;
 	}
 	if (!has_key(connection, "SessionType=Discovery") &&
@@ -170,7 +170,7 @@ static void on_login(struct rig_connection *connection)
 		memcpy(portal->discovery_isid, request + 8, 6);
 	portal->asked_for_digest |= has_key(connection, "DataDigest=CRC32C,None");
 	connection->full_feature = (bhs[1] & 0x83) == 0x83;
-	answer(connection, bhs, text, length);
+	send_response(connection, bhs, text, length);
 }
 
 static void on_text(struct rig_connection *connection)
@@ -189,7 +189,7 @@ static void on_text(struct rig_connection *connection)
 	}
 	memcpy(bhs + 16, connection->bytes + 16, 4);
 	put_be32(bhs + 20, 0xffffffff);
-	answer(connection, bhs, text, length);
+	send_response(connection, bhs, text, length);
 }
 
 static void on_logout(struct rig_connection *connection)
@@ -197,7 +197,7 @@ static void on_logout(struct rig_connection *connection)
 	uint8_t bhs[BHS_BYTES] = { 0x26, 0x80 };
 
 	memcpy(bhs + 16, connection->bytes + 16, 4);
-	answer(connection, bhs, "", 0);
+	send_response(connection, bhs, "", 0);
 }
 
 static void on_ping(struct rig_connection *connection)
@@ -208,7 +208,7 @@ static void on_ping(struct rig_connection *connection)
 	put_be32(bhs + 20, 0xffffffff);
 	/* The NOP-Out is immediate and does not advance CmdSN. */
 	put_be32(connection->bytes + 24, get_be32(connection->bytes + 24) - 1);
-	answer(connection, bhs, "", 0);
+	send_response(connection, bhs, "", 0);
 }
 
 /* Return as many zero bytes as the command expects. */
@@ -230,7 +230,7 @@ static void on_command(struct rig_connection *connection)
 	memcpy(bhs + 16, request + 16, 4);
 	put_be32(bhs + 20, expected == 0 ? 0 : 0xffffffff);
 	assert_true(expected <= sizeof(zeroes));
-	answer(connection, bhs, zeroes, expected);
+	send_response(connection, bhs, zeroes, expected);
 }
 
 static void on_pdu(struct rig_connection *connection)
@@ -278,7 +278,7 @@ static int on_io(sd_event_source *source, int fd, uint32_t revents, void *owner)
 					 pad4(get_be24(connection->bytes + 5)))
 		return 0;
 	connection->length = 0;
-	if (connection->portal->manner != RIG_SWALLOWS)
+	if (connection->portal->behavior != RIG_PORTAL_UNRESPONSIVE)
 		on_pdu(connection);
 	return 0;
 }
@@ -291,7 +291,7 @@ static int on_accept(sd_event_source *source, int fd, uint32_t revents, void *ow
 
 	if (accepted < 0)
 		return 0;
-	if (portal->manner == RIG_REFUSES) {
+	if (portal->behavior == RIG_REFUSES) {
 		portal->refusals++;
 		close(accepted);
 		return 0;

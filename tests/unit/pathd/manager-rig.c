@@ -45,10 +45,10 @@ static void open_all(struct rig *rig)
 		.known_file = *rig->known_file ? rig->known_file : NULL,
 		.system_maps = &rig->system_maps,
 		.early = rig->early,
-		.ask_ids = rig->ask_ids,
-		.ask_neighbours = rig->ask_neighbours,
+		.read_cluster_ids = rig->read_cluster_ids,
+		.check_conflicts = rig->check_conflicts,
 	};
-	rig_plane_belongs_to(rig);
+	rig_plane_set_rig(rig);
 	if (manager_open(&setup, &rig->manager, &fault) < 0)
 		fail_msg("%s", fault.text);
 }
@@ -67,7 +67,7 @@ static void close_all(struct rig *rig)
 	secret_key_free(rig->key);
 }
 
-static struct rig *make(void)
+static struct rig *alloc_rig(void)
 {
 	struct rig *rig = calloc(1, sizeof(*rig));
 
@@ -79,7 +79,7 @@ static struct rig *make(void)
 	for (unsigned int i = 0; i < RIG_PORTALS; i++)
 		rig_portal_open(rig, &rig->portals[i]);
 	rig->portals_listed = RIG_PORTALS;
-	rig->units[0] = (struct rig_unit){ .present = true, .naa = 1, .blocks = 2048 };
+	rig->units[0] = (struct rig_lun){ .present = true, .naa = 1, .blocks = 2048 };
 	rig->config = config_new();
 	assert_non_null(rig->config);
 	rig->config->session.reconnect_min_ms = 5;
@@ -90,7 +90,7 @@ static struct rig *make(void)
 
 struct rig *rig_new(void)
 {
-	struct rig *rig = make();
+	struct rig *rig = alloc_rig();
 
 	rig->ops = rig_plane;
 	open_all(rig);
@@ -99,7 +99,7 @@ struct rig *rig_new(void)
 
 struct rig *rig_new_kernel(void (*prepare)(struct rig *rig))
 {
-	struct rig *rig = make();
+	struct rig *rig = alloc_rig();
 
 	rig_make_kernel_plane(rig);
 	if (prepare)
@@ -148,7 +148,7 @@ const char *rig_portal_name(const struct rig *rig, unsigned int portal, char tex
 }
 
 /* Run the event loop until it has been idle for 20 ms, for at most 1000 iterations. */
-static void run_a_while(struct rig *rig)
+static void run_until_idle(struct rig *rig)
 {
 	for (unsigned int turn = 0; turn < 1000; turn++)
 		if (sd_event_run(rig->event, 20000) == 0)
@@ -160,7 +160,7 @@ void rig_run(struct rig *rig, bool (*done)(struct rig *rig))
 	const time_t begun = time(NULL);
 
 	if (!done)
-		run_a_while(rig);
+		run_until_idle(rig);
 	while (done && !done(rig)) {
 		if (time(NULL) > begun + RUN_LIMIT_S)
 			fail_msg("what the test waits for does not come");
@@ -197,7 +197,7 @@ void rig_check_isid(struct rig *rig, const uint8_t isid[6])
 
 static void on_part(void *owner, const struct manager_part *part)
 {
-	struct rig_answer *answer = owner;
+	struct rig_command_result *answer = owner;
 
 	assert_false(answer->done);
 	answer->parts++;
@@ -210,7 +210,7 @@ static void on_part(void *owner, const struct manager_part *part)
 
 static void on_done(void *owner, const struct fault *fault)
 {
-	struct rig_answer *answer = owner;
+	struct rig_command_result *answer = owner;
 
 	assert_false(answer->done);
 	answer->done = true;
@@ -221,13 +221,13 @@ static void on_done(void *owner, const struct fault *fault)
 	}
 }
 
-struct manager_reply rig_reply(struct rig_answer *answer)
+struct manager_reply rig_reply(struct rig_command_result *answer)
 {
 	memset(answer, 0, sizeof(*answer));
 	return (struct manager_reply){ .part = on_part, .done = on_done, .owner = answer };
 }
 
-void rig_wait(struct rig *rig, struct rig_answer *answer)
+void rig_wait(struct rig *rig, struct rig_command_result *answer)
 {
 	const time_t begun = time(NULL);
 
@@ -241,7 +241,7 @@ void rig_wait(struct rig *rig, struct rig_answer *answer)
 
 void rig_log_in(struct rig *rig, const struct manager_login_options *options)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 	char portal[32];
@@ -266,14 +266,14 @@ size_t rig_count_chap(struct rig *rig)
 	size_t count = 0;
 
 	for (uint32_t id = 0; id < RIG_SESSIONS; id++)
-		count += strcmp(rig_session_told(rig, id, "auth"), "chap") == 0;
+		count += strcmp(rig_session_field(rig, id, "auth"), "chap") == 0;
 	return count;
 }
 
 void rig_set_target_secret(struct rig *rig, const struct secret *secret)
 {
 	const struct manager_chap_default chap = { .incoming = true, .secret = secret };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_node_set_chap(rig->manager, &chap, &reply, NULL), 0);
@@ -291,7 +291,7 @@ void rig_lose(struct rig *rig, uint32_t session_id, enum plane_down reason)
 	rig->events->session_down(rig->manager, session_id, nexus, reason, &fault);
 }
 
-const char *rig_told(struct json_object *description, const char *path)
+const char *rig_json_field(struct json_object *description, const char *path)
 {
 	static char text[400];
 	struct json_object *value = NULL;
@@ -303,20 +303,20 @@ const char *rig_told(struct json_object *description, const char *path)
 	return text;
 }
 
-const char *rig_session_told(struct rig *rig, uint32_t session_id, const char *member)
+const char *rig_session_field(struct rig *rig, uint32_t session_id, const char *member)
 {
 	char path[80];
 
 	snprintf(path, sizeof(path), "/0/%s", member);
-	return rig_told(manager_describe_sessions(rig->manager, NULL, session_id), path);
+	return rig_json_field(manager_describe_sessions(rig->manager, NULL, session_id), path);
 }
 
-const char *rig_map_told(struct rig *rig, const char *member)
+const char *rig_map_field(struct rig *rig, const char *member)
 {
 	char path[80];
 
 	snprintf(path, sizeof(path), "/0/%s", member);
-	return rig_told(manager_describe_maps(rig->manager, NULL), path);
+	return rig_json_field(manager_describe_maps(rig->manager, NULL), path);
 }
 
 size_t rig_count(struct json_object *description, const char *path)

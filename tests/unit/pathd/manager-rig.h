@@ -27,14 +27,14 @@ struct store_change;
 #define RIG_FOUND_MAX 16
 
 /** How a portal behaves. */
-enum rig_manner {
-	RIG_ANSWERS,
+enum rig_portal_behavior {
+	RIG_PORTAL_ACCEPTS,
 	RIG_REFUSES,  /* closes each connection immediately */
-	RIG_SWALLOWS, /* reads requests and never responds */
+	RIG_PORTAL_UNRESPONSIVE, /* reads requests and never responds */
 	RIG_DENIES,   /* login status 0202 */
 	RIG_FAILS,    /* login status 0301 */
 	RIG_MOVED,    /* login status 0101: redirects to the next portal, wrapping around */
-	RIG_MOVED_FOR_GOOD, /* the same with 0102 (permanent) */
+	RIG_MOVED_PERMANENTLY, /* the same with 0102 (permanent) */
 };
 
 struct rig_portal {
@@ -42,13 +42,13 @@ struct rig_portal {
 	int fd;
 	uint16_t port;
 	uint16_t tag; /* portal group tag, reported at login */
-	enum rig_manner manner;
+	enum rig_portal_behavior behavior;
 	unsigned int refusals;
 	unsigned int logins;    /* accepted logins of normal sessions */
 	unsigned int ordered;   /* ORDERED reads on the manager's own connections */
 	bool asked_for_digest;  /* a login offered DataDigest=CRC32C,None */
 	const char *user;       /* the only accepted CHAP name; NULL: any */
-	bool lists_freely;      /* discovery sessions need no CHAP */
+	bool open_discovery;      /* discovery sessions need no CHAP */
 	bool only_md5;          /* rejects a CHAP_A list that does not start with MD5 */
 	const char *initiator;  /* the only initiator name in its ACL; NULL: no ACL */
 	unsigned int strangers; /* logins rejected by the three settings above */
@@ -59,7 +59,7 @@ struct rig_portal {
 };
 
 /** A logical unit. Every portal presents the same one. */
-struct rig_unit {
+struct rig_lun {
 	bool present;
 	bool silent;      /* responds to no command */
 	bool stuck;       /* ORDERED commands hang, as if behind an older write */
@@ -77,7 +77,7 @@ struct rig_unit {
 	unsigned int ignored; /* commands that got no response */
 };
 
-/** How the LUNs appear on one session, if that differs from struct rig_unit. */
+/** How the LUNs appear on one session, if that differs from struct rig_lun. */
 struct rig_view {
 	uint64_t blocks; /* 0: as the LUN has */
 	bool write_protected;
@@ -106,7 +106,7 @@ struct rig_session {
 	bool kept;           /* survives a connection loss or a daemon exit */
 	unsigned int forgets;
 	struct iscsi_negotiated negotiated;
-	unsigned int carried_logins; /* number of login_open() calls */
+	unsigned int kernel_logins; /* number of login_open() calls */
 	const struct plane_login_events *login_events; /* NULL: no login is open */
 	void *login_owner;
 	struct sd_event_source *login_io;
@@ -131,7 +131,7 @@ struct rig_kernel {
 	struct rig_found found[RIG_FOUND_MAX];
 	size_t found_count;
 	unsigned int adoption_ends;
-	unsigned int unit_forgets;
+	unsigned int lun_deletes;
 	/* bitmask of LUNs whose disks are no longer listed but still exist */
 	unsigned int ending_luns;
 	bool one_vanishes; /* the first session left at close disappears before adoption */
@@ -147,19 +147,19 @@ struct rig_kernel {
 	uint32_t looked_at[8];
 	size_t looked_count;
 	unsigned int looks; /* number of map_refresh_clients() calls */
-	bool looks_hang;    /* map_refresh_clients() never reports a result */
-	unsigned int users_go_after; /* ->users drops to 0 after this many checks; 0: never */
+	bool user_checks_hang;    /* map_refresh_clients() never reports a result */
+	unsigned int users_close_after; /* ->users drops to 0 after this many checks; 0: never */
 	uint32_t held_session; /* session with a disk that is used directly; 0: none */
 	unsigned int held_lun; /* LUN of that disk */
 	unsigned int held_for; /* the disk is free after this many checks; 0: never */
 	unsigned int disks_unknown; /* this many check_disks() calls return -EAGAIN */
 	unsigned int expected_maps;
 	uint32_t expected_timeout_ms;
-	char expected_unit[128]; /* WWID from the last lun_expect(); "": none or cancelled */
+	char expected_wwid[128]; /* WWID from the last lun_expect(); "": none or cancelled */
 	uint32_t removals[8];
 	size_t removal_count;
 	char udev_identity[264];
-	bool tells_attentions; /* unit attentions are also reported as kernel events */
+	bool reports_attentions; /* unit attentions are also reported as kernel events */
 	char found_name[128]; /* name of an existing map that matches any WWID; "": none */
 };
 
@@ -171,7 +171,7 @@ struct rig_map {
 	char policy[32];
 	uint32_t no_path_timeout_ms;
 	uint64_t blocks;
-	struct plane_unit unit;
+	struct plane_lun unit;
 	size_t mismatched_count;
 	bool blocked;
 	enum plane_no_path no_path;
@@ -192,8 +192,8 @@ struct rig {
 	struct manager *manager;
 	struct plane_ops ops;
 	const char *host_name_file; /* applies to the first start only */
-	manager_ids_fn ask_ids; /* used with ids-from=corosync */
-	manager_neighbours_fn ask_neighbours; /* NULL: no check for conflicting services */
+	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
+	manager_conflicts_fn check_conflicts; /* NULL: no check for conflicting services */
 	char known_file[96]; /* file that lists the boot maps; "": none */
 	struct system_maps system_maps;
 	bool early;
@@ -203,7 +203,7 @@ struct rig {
 	unsigned int portals_listed; /* in the SendTargets response */
 	const char *shown_to;        /* the only initiator that sees the LUNs; NULL: all */
 	const char *spelling; /* target name, which logins must match exactly; NULL: RIG_TARGET */
-	struct rig_unit units[RIG_LUNS];
+	struct rig_lun units[RIG_LUNS];
 	struct rig_session sessions[RIG_SESSIONS];
 	struct rig_view views[RIG_SESSIONS]; /* by session id; kept over a restart */
 	struct rig_map maps[RIG_LUNS * 2];
@@ -211,12 +211,12 @@ struct rig {
 	const struct plane_config *plane;
 	const struct plane_events *events;
 	unsigned int commands; /* SCSI commands executed */
-	unsigned int most_out; /* most commands on session 1 in one loop iteration */
+	unsigned int max_batch_commands; /* most commands on session 1 in one loop iteration */
 	unsigned int barriers; /* ORDERED commands executed */
 	bool commands_hang;    /* a logout drops the connection instead */
 	/* connection losses leave no unacknowledged write; if false, one to LUN 0 */
-	bool nothing_lost;
-	bool all_lost;         /* they leave an unacknowledged write to every LUN */
+	bool no_unacked_writes;
+	bool all_luns_unacked;         /* they leave an unacknowledged write to every LUN */
 	unsigned int inquiries; /* INQUIRY commands executed */
 	/* block the loop this long in the next TEST UNIT READY with ->bring_up set */
 	unsigned int stall_ms;
@@ -225,12 +225,12 @@ struct rig {
 	unsigned int flushes_out;  /* bitmask of sessions with such a flush outstanding */
 	uint64_t doubts; /* number of LUN changes reported to the manager */
 	bool killed;           /* the next close acts like a crash and changes nothing on disk */
-	bool writes_are_out;   /* writes are in flight during a clean shutdown */
+	bool has_writes_in_flight;   /* writes are in flight during a clean shutdown */
 	unsigned int empty_luns; /* number of LUNs without a logical unit, listed first */
 	bool lists_lun_0; /* list LUN 0 even if it has no logical unit */
 	unsigned int lists; /* REPORT LUNS responses sent */
 	unsigned int lists_lost; /* this many REPORT LUNS commands are lost first */
-	bool lists_end_attentions; /* REPORT LUNS clears unit attentions, as in SAM-5 */
+	bool report_luns_clears_ua; /* REPORT LUNS clears unit attentions, as in SAM-5 */
 	bool alua; /* each session is a port group whose number is the session id */
 	uint8_t alua_states[RIG_SESSIONS];
 	bool alua_explicit;
@@ -242,7 +242,7 @@ struct rig {
 	/* bitmask of sessions on which all LUNs map to the last logical unit */
 	unsigned int other_unit;
 	bool reads_fail;       /* reads return MEDIUM ERROR */
-	bool takes_over;       /* reads return NOT READY, ALUA state transition */
+	bool alua_transitioning;       /* reads return NOT READY, ALUA state transition */
 	bool isid_used_early;  /* a login used an ISID that was not on disk yet */
 };
 
@@ -273,7 +273,7 @@ void rig_store(struct rig *rig, const struct store_change *change);
 void rig_run(struct rig *rig, bool (*done)(struct rig *rig));
 
 /** The result of a manager command. rig_wait() runs the event loop until it is complete. */
-struct rig_answer {
+struct rig_command_result {
 	bool done;
 	unsigned int parts;
 	unsigned int failed_parts;
@@ -285,8 +285,8 @@ struct rig_answer {
 	char last_detail[256];
 };
 
-struct manager_reply rig_reply(struct rig_answer *answer);
-void rig_wait(struct rig *rig, struct rig_answer *answer);
+struct manager_reply rig_reply(struct rig_command_result *answer);
+void rig_wait(struct rig *rig, struct rig_command_result *answer);
 
 /** Discover the target through portal 0 and log in to all portals. The maps exist afterwards. */
 void rig_log_in(struct rig *rig, const struct manager_login_options *options);
@@ -300,10 +300,10 @@ void rig_set_target_secret(struct rig *rig, const struct secret *secret);
  * port when it opens. rig_hotplug_port() notifies a running manager.
  */
 void rig_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns);
-void rig_tell_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns);
+void rig_hotplug_port(struct rig *rig, uint32_t key, const char *name, unsigned int luns);
 
 /** Report a LUN change on this session, so that the manager must revalidate the LUNs. */
-void rig_doubt(struct rig *rig, uint32_t session_id);
+void rig_report_lun_change(struct rig *rig, uint32_t session_id);
 
 /** Simulate the loss of a session's connection. */
 void rig_lose(struct rig *rig, uint32_t session_id, enum plane_down reason);
@@ -318,9 +318,9 @@ const struct plane_path *rig_map_path(const struct rig_map *map, uint32_t sessio
  *
  * Releases @description. The text is valid until the next call.
  */
-const char *rig_told(struct json_object *description, const char *path);
+const char *rig_json_field(struct json_object *description, const char *path);
 /** Like rig_json_field(), for a member of a session ("agreed/data_digest") or of the first map. */
-const char *rig_session_told(struct rig *rig, uint32_t session_id, const char *member);
-const char *rig_map_told(struct rig *rig, const char *member);
+const char *rig_session_field(struct rig *rig, uint32_t session_id, const char *member);
+const char *rig_map_field(struct rig *rig, const char *member);
 /** Return the length of the array at @path ("": @description itself) and release @description. */
 size_t rig_count(struct json_object *description, const char *path);

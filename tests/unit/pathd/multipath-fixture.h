@@ -13,7 +13,7 @@
 #define OTHER_WWID "36001405aa00000000000000000000002"
 
 /* JSON with single quotes, which multipath_fixture_add() converts to double quotes. */
-static const struct fake_answer multipath_fixture[] = {
+static const struct fake_reply multipath_fixture[] = {
 	{ "ListMaps",
 	  "{'parameters':{'maps':["
 	  "{'name':'data','alias':'','identity':'" WWID "','device':'dm-3','vendor':'EXAMPLE',"
@@ -47,7 +47,7 @@ static const struct fake_answer multipath_fixture[] = {
 };
 
 /** multipath_fixture_add - append these replies after the first @count entries of @answers. */
-static inline void multipath_fixture_add(struct fake_answer *answers, size_t count)
+static inline void multipath_fixture_add(struct fake_reply *answers, size_t count)
 {
 	static char texts[3][2048];
 
@@ -55,6 +55,6 @@ static inline void multipath_fixture_add(struct fake_answer *answers, size_t cou
 		strcpy(texts[i], multipath_fixture[i].answer);
 		for (char *quote = texts[i]; (quote = strchr(quote, '\''));)
 			*quote = '"';
-		answers[count + i] = (struct fake_answer){ multipath_fixture[i].call, texts[i] };
+		answers[count + i] = (struct fake_reply){ multipath_fixture[i].call, texts[i] };
 	}
 }

@@ -34,7 +34,7 @@ static void prepare(struct numbered *requests, unsigned int *target)
 	}
 }
 
-static void no_more_than_the_limit(void **state)
+static void concurrent_logins_are_limited(void **state)
 {
 	struct numbered requests[REQUESTS];
 	struct admission admission;
@@ -42,14 +42,14 @@ static void no_more_than_the_limit(void **state)
 	admission_init(&admission, 3, 8);
 	prepare(requests, NULL);
 	for (unsigned int i = 0; i < 5; i++)
-		admission_ask(&admission, &requests[i].request, false);
+		admission_acquire(&admission, &requests[i].request, false);
 	assert_int_equal(grant_count, 3);
-	admission_give(&admission, &requests[1].request);
+	admission_release(&admission, &requests[1].request);
 	assert_int_equal(grant_count, 4);
 	assert_int_equal(grants[3], 3); /* first come, first served */
 }
 
-static void one_target_leaves_places_for_others(void **state)
+static void target_limit_does_not_block_other_logins(void **state)
 {
 	struct numbered busy[REQUESTS];
 	struct numbered other;
@@ -59,31 +59,31 @@ static void one_target_leaves_places_for_others(void **state)
 	admission_init(&admission, 8, 2);
 	prepare(busy, &running);
 	for (unsigned int i = 0; i < 4; i++)
-		admission_ask(&admission, &busy[i].request, false);
+		admission_acquire(&admission, &busy[i].request, false);
 	assert_int_equal(grant_count, 2);
 	assert_int_equal(running, 2);
 	other.number = 7;
 	admission_request_init(&other.request, NULL, on_granted);
-	admission_ask(&admission, &other.request, false);
+	admission_acquire(&admission, &other.request, false);
 	assert_int_equal(grant_count, 3);
 	assert_int_equal(grants[2], 7);
 }
 
-static void urgent_ones_pass_the_line(void **state)
+static void urgent_request_skips_the_queue(void **state)
 {
 	struct numbered requests[REQUESTS];
 	struct admission admission;
 
 	admission_init(&admission, 1, 8);
 	prepare(requests, NULL);
-	admission_ask(&admission, &requests[0].request, false);
-	admission_ask(&admission, &requests[1].request, false);
-	admission_ask(&admission, &requests[2].request, true);
-	admission_give(&admission, &requests[0].request);
+	admission_acquire(&admission, &requests[0].request, false);
+	admission_acquire(&admission, &requests[1].request, false);
+	admission_acquire(&admission, &requests[2].request, true);
+	admission_release(&admission, &requests[0].request);
 	assert_int_equal(grants[1], 2);
 }
 
-static void whoever_gives_up_waiting_is_forgotten(void **state)
+static void cancelled_request_is_never_granted(void **state)
 {
 	struct numbered requests[REQUESTS];
 	struct admission admission;
@@ -91,23 +91,23 @@ static void whoever_gives_up_waiting_is_forgotten(void **state)
 	admission_init(&admission, 1, 8);
 	prepare(requests, NULL);
 	for (unsigned int i = 0; i < 3; i++)
-		admission_ask(&admission, &requests[i].request, false);
-	admission_give(&admission, &requests[1].request);
-	admission_give(&admission, &requests[1].request); /* releasing it again has no effect */
-	admission_give(&admission, &requests[0].request);
+		admission_acquire(&admission, &requests[i].request, false);
+	admission_release(&admission, &requests[1].request);
+	admission_release(&admission, &requests[1].request); /* releasing it again has no effect */
+	admission_release(&admission, &requests[0].request);
 	assert_int_equal(grant_count, 2);
 	assert_int_equal(grants[1], 2);
-	admission_give(&admission, &requests[2].request);
+	admission_release(&admission, &requests[2].request);
 	assert_int_equal(admission.running, 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(no_more_than_the_limit),
-		cmocka_unit_test(one_target_leaves_places_for_others),
-		cmocka_unit_test(urgent_ones_pass_the_line),
-		cmocka_unit_test(whoever_gives_up_waiting_is_forgotten),
+		cmocka_unit_test(concurrent_logins_are_limited),
+		cmocka_unit_test(target_limit_does_not_block_other_logins),
+		cmocka_unit_test(urgent_request_skips_the_queue),
+		cmocka_unit_test(cancelled_request_is_never_granted),
 	};
 
 	return cmocka_run_group_tests_name("admission", tests, NULL, NULL);

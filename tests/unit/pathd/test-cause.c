@@ -11,7 +11,7 @@
 
 #include "pathd/cause.h"
 
-static void each_cause_has_one_row(void **state)
+static void each_cause_has_one_unique_entry(void **state)
 {
 	const struct cause_row *row;
 	unsigned int rows[CAUSE_COUNT] = { 0 };
@@ -32,11 +32,11 @@ static void each_cause_has_one_row(void **state)
 			fail_msg("cause %zu has %u rows", i, rows[i]);
 }
 
-static void a_cause_says_more_than_its_code(void **state)
+static void explicit_cause_overrides_errno(void **state)
 {
 	struct fault fault = { 0 };
 
-	assert_int_equal(fault_because(&fault, CAUSE_LOGIN_TOO_MANY, -ECONNREFUSED, "no"),
+	assert_int_equal(fault_set_cause(&fault, CAUSE_LOGIN_TOO_MANY, -ECONNREFUSED, "no"),
 			 -ECONNREFUSED);
 	assert_string_equal(cause_row(&fault)->name, "login-too-many");
 	assert_int_equal(fault_prefix(&fault, "there"), -ECONNREFUSED);
@@ -51,8 +51,8 @@ static void a_cause_says_more_than_its_code(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_cause_has_one_row),
-		cmocka_unit_test(a_cause_says_more_than_its_code),
+		cmocka_unit_test(each_cause_has_one_unique_entry),
+		cmocka_unit_test(explicit_cause_overrides_errno),
 	};
 
 	return cmocka_run_group_tests_name("cause", tests, NULL, NULL);

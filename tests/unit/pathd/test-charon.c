@@ -52,7 +52,7 @@ static const struct row rows[] = {
 	{ "not a word", BYTES(""), -ENOLINK, CAUSE_IPSEC_NO_DAEMON },
 };
 
-static char folder[] = "/tmp/test-charon-XXXXXX";
+static char dir[] = "/tmp/test-charon-XXXXXX";
 static int listener;
 
 struct outcome {
@@ -73,24 +73,24 @@ static void on_done(void *owner, const struct fault *fault)
  * Runs one exchange and delivers @bytes in chunks of @chunk bytes. It uses the longest addresses
  * and key, to check that the request buffers are large enough.
  */
-static struct fault play(const void *bytes, size_t size, size_t crumb)
+static struct fault run_exchange(const void *bytes, size_t size, size_t chunk)
 {
 	union resolve_address address = { .in6 = { .sin6_family = AF_INET6, .sin6_port = UINT16_MAX } };
 	const struct secret key = { .length = 255 };
 	struct outcome outcome = { 0 };
-	struct charon_talk *talk;
-	char asked[4096];
+	struct charon_exchange *talk;
+	char request[4096];
 	sd_event *event;
 	int fd;
 
 	memset(&address.in6.sin6_addr, 0xfd, sizeof(address.in6.sin6_addr));
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(charon_agree(event, &address, &address, &key, on_done, &outcome, &talk, &outcome.fault), 0);
+	assert_int_equal(charon_negotiate(event, &address, &address, &key, on_done, &outcome, &talk, &outcome.fault), 0);
 	fd = accept(listener, NULL, NULL);
-	for (size_t at = 0; at < size && outcome.calls == 0; at += crumb) {
-		assert_true(send(fd, (const char *)bytes + at, MIN_OF(crumb, size - at), MSG_NOSIGNAL) > 0);
+	for (size_t at = 0; at < size && outcome.calls == 0; at += chunk) {
+		assert_true(send(fd, (const char *)bytes + at, MIN_OF(chunk, size - at), MSG_NOSIGNAL) > 0);
 		while (sd_event_run(event, 0) > 0)
-			recv(fd, asked, sizeof(asked), MSG_DONTWAIT);
+			recv(fd, request, sizeof(request), MSG_DONTWAIT);
 	}
 	shutdown(fd, SHUT_WR);
 	while (outcome.calls == 0)
@@ -106,15 +106,15 @@ static void check_row(void **state)
 {
 	const struct row *row = *state;
 
-	for (size_t crumb = 1; crumb < 1000; crumb *= 3) {
-		const struct fault fault = play(row->bytes, row->size, crumb);
+	for (size_t chunk = 1; chunk < 1000; chunk *= 3) {
+		const struct fault fault = run_exchange(row->bytes, row->size, chunk);
 
 		assert_int_equal(fault.code, row->code);
 		assert_int_equal(fault.cause, row->cause);
 	}
 }
 
-static int play_log_of(uint32_t size)
+static int run_with_log_packet(uint32_t size)
 {
 	static const char rest[] = LOADED YES;
 	static uint8_t bytes[2 * LONGEST];
@@ -122,17 +122,17 @@ static int play_log_of(uint32_t size)
 	memset(bytes, VICI_EVENT, sizeof(bytes));
 	put_be32(bytes, size);
 	memcpy(bytes + VICI_LENGTH_BYTES + size, rest, sizeof(rest));
-	return play(bytes, VICI_LENGTH_BYTES + size + sizeof(rest) - 1, sizeof(bytes)).code;
+	return run_exchange(bytes, VICI_LENGTH_BYTES + size + sizeof(rest) - 1, sizeof(bytes)).code;
 }
 
-static void a_packet_has_a_limit(void **state)
+static void oversized_packet_is_rejected(void **state)
 {
-	assert_int_equal(play_log_of(LONGEST), 0);
-	assert_int_equal(play_log_of(LONGEST + 1), -ENOLINK);
+	assert_int_equal(run_with_log_packet(LONGEST), 0);
+	assert_int_equal(run_with_log_packet(LONGEST + 1), -ENOLINK);
 }
 
 /* run_exchange() asserts that each exchange completes exactly once. */
-static void any_byte_may_be_wrong(void **state)
+static void exchange_completes_with_any_corrupt_byte(void **state)
 {
 	static const uint8_t values[] = { 0, VICI_RESPONSE, VICI_EVENT, 0x3f, 0xff };
 
@@ -141,7 +141,7 @@ static void any_byte_may_be_wrong(void **state)
 			uint8_t bytes[] = LOADED YES NO NO;
 
 			bytes[at] = values[i];
-			play(bytes, sizeof(bytes) - 1, sizeof(bytes));
+			run_exchange(bytes, sizeof(bytes) - 1, sizeof(bytes));
 		}
 }
 
@@ -150,21 +150,21 @@ static int set_up(void **state)
 	const struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = CHARON_SOCKET };
 
 	listener = socket(AF_UNIX, SOCK_STREAM, 0);
-	return !mkdtemp(folder) || chdir(folder) < 0 ||
+	return !mkdtemp(dir) || chdir(dir) < 0 ||
 	       bind(listener, (const struct sockaddr *)&address, sizeof(address)) < 0 || listen(listener, 1) < 0;
 }
 
 static int tear_down(void **state)
 {
 	close(listener);
-	return unlink(CHARON_SOCKET) < 0 || chdir("/") < 0 || rmdir(folder) < 0;
+	return unlink(CHARON_SOCKET) < 0 || chdir("/") < 0 || rmdir(dir) < 0;
 }
 
 int main(void)
 {
 	struct CMUnitTest tests[2 + ARRAY_SIZE(rows)] = {
-		cmocka_unit_test(a_packet_has_a_limit),
-		cmocka_unit_test(any_byte_may_be_wrong),
+		cmocka_unit_test(oversized_packet_is_rejected),
+		cmocka_unit_test(exchange_completes_with_any_corrupt_byte),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)

@@ -91,7 +91,7 @@ static void check_option(const char *page, const struct config_option_info *info
 	expect(info, entry, text);
 }
 
-static void the_page_has_every_option(void **state)
+static void man_page_documents_every_option(void **state)
 {
 	cleanup(freep) char *page = read_page();
 	struct config_option_info info;
@@ -105,7 +105,7 @@ static void the_page_has_every_option(void **state)
 	assert_int_equal(described, count);
 }
 
-static void the_example_changes_nothing(void **state)
+static void example_file_keeps_all_defaults(void **state)
 {
 	cleanup(freep) char *text = read_source("packaging/pathd.conf");
 	cleanup(config_freep) struct config *example = NULL;
@@ -118,7 +118,7 @@ static void the_example_changes_nothing(void **state)
 }
 
 /* The example file must still be valid when its commented-out options are enabled. */
-static void what_the_example_suggests_is_accepted(void **state)
+static void uncommented_example_file_is_valid(void **state)
 {
 	cleanup(freep) char *text = read_source("packaging/pathd.conf");
 	cleanup(config_freep) struct config *config = NULL;
@@ -135,9 +135,9 @@ static void what_the_example_suggests_is_accepted(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_page_has_every_option),
-		cmocka_unit_test(the_example_changes_nothing),
-		cmocka_unit_test(what_the_example_suggests_is_accepted),
+		cmocka_unit_test(man_page_documents_every_option),
+		cmocka_unit_test(example_file_keeps_all_defaults),
+		cmocka_unit_test(uncommented_example_file_is_valid),
 	};
 
 	return cmocka_run_group_tests_name("config, documented", tests, NULL, NULL);

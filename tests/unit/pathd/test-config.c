@@ -225,7 +225,7 @@ static struct config *load(const char *text)
 	return config;
 }
 
-static void defaults(void **state)
+static void empty_file_gives_defaults(void **state)
 {
 	cleanup(config_freep) struct config *config = load("");
 	const struct iscsi_offer *offer = &config->session.offer;
@@ -233,7 +233,7 @@ static void defaults(void **state)
 	assert_int_equal(config->daemon.plane, CONFIG_PLANE_AUTO);
 	assert_string_equal(config->daemon.run_dir, "/run/pathd");
 	assert_string_equal(config->daemon.control_group, "pathd");
-	assert_false(config->daemon.others_read);
+	assert_false(config->daemon.unprivileged_status);
 	assert_int_equal(config->session.timers.path_timeout_ms, 1000);
 	assert_int_equal(config->session.reinstate_timeout_ms, 5000);
 	assert_int_equal(config->session.reconnect_min_ms, 50);
@@ -247,7 +247,7 @@ static void defaults(void **state)
 	assert_int_equal(config->nbd.socket_mode, 0660);
 }
 
-static void reservation_defaults(void **state)
+static void empty_file_gives_reservation_defaults(void **state)
 {
 	cleanup(config_freep) struct config *config = load("");
 	const struct config_reservation *reservation = &config->reservation;
@@ -264,7 +264,7 @@ static void reservation_defaults(void **state)
 	assert_int_equal(config->map.reservation, CONFIG_PROTECTION_YES);
 }
 
-static void reservation_values_arrive(void **state)
+static void reservation_options_are_parsed(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("[reservation]\nuse = yes\ncluster-id = aa-bb-cc-cc-bb-aa\nnode-id = 0xff\n"
@@ -282,7 +282,7 @@ static void reservation_values_arrive(void **state)
 }
 
 /* The configuration file, commands and replies use the same name for each reservation type. */
-static void reservation_types_have_one_name(void **state)
+static void reservation_type_names_are_accepted(void **state)
 {
 	for (enum scsi_pr_type type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
 	     type <= SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS; type++) {
@@ -295,7 +295,7 @@ static void reservation_types_have_one_name(void **state)
 	}
 }
 
-static void values_arrive(void **state)
+static void options_are_parsed(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("[initiator]\nname = IQN.2026-01.org.example:Host\n"
@@ -316,24 +316,24 @@ static void values_arrive(void **state)
 	assert_false(config->nbd.structured_replies);
 }
 
-static void an_option_goes_by_its_former_name(void **state)
+static void old_option_name_is_accepted(void **state)
 {
 	cleanup(config_freep) struct config *config = load("[session]\nfence-timeout = 4321\n");
 
 	assert_int_equal(config->session.reinstate_timeout_ms, 4321);
 }
 
-static void a_number_may_have_capital_letters(void **state)
+static void only_hexadecimal_wwids_are_lowercased(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("[map 3600A]\nname = a\n[map 1ATA_Disk]\nname = b\n[map 8b.A]\nname = c\n");
 
-	assert_non_null(wishes_find(config->wishes, WISH_MAP, "3600a"));
-	assert_non_null(wishes_find(config->wishes, WISH_MAP, "1ATA_Disk"));
-	assert_non_null(wishes_find(config->wishes, WISH_MAP, "8b.A"));
+	assert_non_null(config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "3600a"));
+	assert_non_null(config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "1ATA_Disk"));
+	assert_non_null(config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "8b.A"));
 }
 
-static void wishes_arrive(void **state)
+static void portal_login_and_map_sections_are_parsed(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("[portal [2001:DB8::1]:3261]\ntime2wait = 2\n"
@@ -341,13 +341,13 @@ static void wishes_arrive(void **state)
 		     "portal = 192.0.2.10\nsessions = 2\nfrom = eth0\nfrom = all\n"
 		     "[session]\npath-timeout = 4321\n"
 		     "[map 36]\nname = data\nno-path-timeout = 500\nuse = no\n");
-	const struct wish *portal = wishes_find(config->wishes, WISH_PORTAL, "[2001:db8::1]:3261");
-	const struct wish *login = wishes_find(
-		config->wishes, WISH_LOGIN,
+	const struct config_object *portal = config_objects_find(config->config_objects, CONFIG_OBJECT_PORTAL, "[2001:db8::1]:3261");
+	const struct config_object *login = config_objects_find(
+		config->config_objects, CONFIG_OBJECT_LOGIN,
 		"iqn.2026-01.org.example:a-name-that-is-longer-than-inih-keeps-of-a-section");
-	const struct wish *map = wishes_find(config->wishes, WISH_MAP, "36");
+	const struct config_object *map = config_objects_find(config->config_objects, CONFIG_OBJECT_MAP, "36");
 
-	assert_int_equal(config->wishes->count, 3);
+	assert_int_equal(config->config_objects->count, 3);
 	assert_non_null(portal);
 	assert_int_equal(login_value(&portal->login.values, LOGIN_TIME2WAIT, 0), 2);
 	assert_non_null(login);
@@ -364,7 +364,7 @@ static void wishes_arrive(void **state)
 	assert_string_equal(map->file, "test.conf");
 }
 
-static void devices_stand_on_map(void **state)
+static void device_section_inherits_from_map_section(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("\xef\xbb\xbf\f[device \"IET/*\"]\nrr-min-io = 7\npolicy = failover\n"
@@ -383,7 +383,7 @@ static void devices_stand_on_map(void **state)
 	assert_int_equal(map->rr_min_io, 2);
 }
 
-static void claims(void **state)
+static void claim_follows_include_and_exclude_patterns(void **state)
 {
 	cleanup(config_freep) struct config *all =
 		load("[claim]\ntransports = auto\nexclude = iscsi:IET/Control*\n");
@@ -391,25 +391,25 @@ static void claims(void **state)
 		load("[claim]\ntransports = auto\ninclude = NONE/*\ninclude =\ninclude = IET/*\ninclude = fc:LIO/*\n"
 		     "exclude = IET/secret\n");
 
-	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_TAKES);
-	assert_int_equal(config_claims(all, "IET", "Controller", "iscsi"), CONFIG_LEAVES);
-	assert_int_equal(config_claims(all, "IET", "Controller", "fc"), CONFIG_TAKES_PAIRS);
-	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_TAKES);
-	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"), CONFIG_TAKES_PAIRS);
-	assert_int_equal(config_claims(some, "IET", "secret", "iscsi"), CONFIG_LEAVES);
-	assert_int_equal(config_claims(some, "LIO", "disk", "iscsi"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(all, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(all, "IET", "Controller", "iscsi"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(all, "IET", "Controller", "fc"), CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(some, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(some, "IET", "secret", "iscsi"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(some, "LIO", "disk", "iscsi"), CONFIG_CLAIM_NO);
 	/* fc is explicit */
-	assert_int_equal(config_claims(some, "LIO", "disk", "fc"), CONFIG_TAKES);
+	assert_int_equal(config_claims(some, "LIO", "disk", "fc"), CONFIG_CLAIM_YES);
 	/* The empty "include =" line cleared this pattern. */
-	assert_int_equal(config_claims(some, "NONE", "disk", "iscsi"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(some, "NONE", "disk", "iscsi"), CONFIG_CLAIM_NO);
 	/* Local disks are claimed only if a pattern names their transport. */
-	assert_int_equal(config_claims(all, "ATA", "disk", "ata"), CONFIG_LEAVES);
-	assert_int_equal(config_claims(all, "Generic", "reader", "usb"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(all, "ATA", "disk", "ata"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(all, "Generic", "reader", "usb"), CONFIG_CLAIM_NO);
 	assert_true(config_claims_others(all));
 }
 
 /* Otherwise a reload would report the pattern as changed. */
-static void a_pattern_has_nothing_of_the_one_before(void **state)
+static void pattern_has_no_bytes_of_previous_pattern(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("[claim]\ninclude = scsi_debug:a long vendor/and a long product\nexclude = A/b\n");
@@ -418,7 +418,7 @@ static void a_pattern_has_nothing_of_the_one_before(void **state)
 	assert_memory_equal(&config->claim.exclude[0], &wanted, sizeof(wanted));
 }
 
-static void claims_of_transports(void **state)
+static void claim_follows_transports_option(void **state)
 {
 	cleanup(config_freep) struct config *usual = load("");
 	cleanup(config_freep) struct config *beside = load("[daemon]\nbeside-multipathd = yes\n");
@@ -428,22 +428,22 @@ static void claims_of_transports(void **state)
 	cleanup(config_freep) struct config *none =
 		load("[claim]\ntransports = none\ninclude = fc:*/*\n");
 
-	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_TAKES);
-	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(iscsi, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_others(iscsi));
-	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"), CONFIG_TAKES_PAIRS);
-	assert_int_equal(config_claims(beside, "IET", "VIRTUAL-DISK", "fc"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(usual, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_IF_MULTIPATH);
+	assert_int_equal(config_claims(beside, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_others(beside));
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_TAKES);
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc"), CONFIG_TAKES);
-	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_YES);
+	assert_int_equal(config_claims(named, "IET", "VIRTUAL-DISK", "sas"), CONFIG_CLAIM_NO);
 	assert_true(config_claims_others(named));
-	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_LEAVES);
-	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "fc"), CONFIG_LEAVES);
+	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "iscsi"), CONFIG_CLAIM_NO);
+	assert_int_equal(config_claims(none, "IET", "VIRTUAL-DISK", "fc"), CONFIG_CLAIM_NO);
 	assert_false(config_claims_others(none));
 }
 
-static void fixed_options_are_told(void **state)
+static void reload_reports_changed_start_only_option(void **state)
 {
 	cleanup(config_freep) struct config *old = load("");
 	cleanup(config_freep) struct config *live = load("[session]\npath-timeout = 100\n");
@@ -456,7 +456,7 @@ static void fixed_options_are_told(void **state)
 }
 
 /* An administrator who revokes access must be told that it remains until a restart. */
-static void a_reload_tells_that_access_stays(void **state)
+static void reload_reports_changed_access_options(void **state)
 {
 	cleanup(config_freep) struct config *open = load("[daemon]\nothers-read = yes\n");
 	cleanup(config_freep) struct config *closed = load("");
@@ -467,7 +467,7 @@ static void a_reload_tells_that_access_stays(void **state)
 }
 
 /* A reload must not disable reservations on maps or change any other start-only option. */
-static void fixed_options_stay_in_a_reload(void **state)
+static void reload_keeps_start_only_options(void **state)
 {
 	cleanup(config_freep) struct config *old =
 		load("[initiator]\nname = iqn.2026-01.org.example:host\n"
@@ -492,18 +492,18 @@ static void write_file(const char *path, const char *text)
 	fclose(file);
 }
 
-static void files_and_dropins(void **state)
+static void dropins_override_main_file_in_name_order(void **state)
 {
-	char folder[] = "/tmp/pathd-test-XXXXXX";
+	char dir[] = "/tmp/pathd-test-XXXXXX";
 	char conf[64];
 	char dropins[64];
 	char file[96];
 	struct config *config = NULL;
 	struct fault fault = { 0 };
 
-	assert_non_null(mkdtemp(folder));
-	snprintf(conf, sizeof(conf), "%s/pathd.conf", folder);
-	snprintf(dropins, sizeof(dropins), "%s/conf.d", folder);
+	assert_non_null(mkdtemp(dir));
+	snprintf(conf, sizeof(conf), "%s/pathd.conf", dir);
+	snprintf(dropins, sizeof(dropins), "%s/conf.d", dir);
 
 	assert_int_equal(config_load(conf, false, dropins, &config, &fault), 0);
 	config_free(config);
@@ -539,34 +539,34 @@ static void files_and_dropins(void **state)
 	unlink(file);
 	unlink(conf);
 	rmdir(dropins);
-	rmdir(folder);
+	rmdir(dir);
 }
 
 /* An error in one drop-in file must not leave the host without its storage. */
-static void a_wrong_dropin_says_what_it_said_before(void **state)
+static void invalid_dropin_falls_back_to_backup(void **state)
 {
-	char folder[] = "/tmp/pathd-test-XXXXXX";
-	char conf[64], dropins[64], kept[64], first[96], second[96], third[96], command[64];
+	char dir[] = "/tmp/pathd-test-XXXXXX";
+	char conf[64], dropins[64], backup_dir[64], first[96], second[96], third[96], command[64];
 	struct config *config = NULL;
-	struct fault mistake, fault = { 0 };
+	struct fault dropin_error, fault = { 0 };
 
-	assert_non_null(mkdtemp(folder));
-	snprintf(conf, sizeof(conf), "%s/pathd.conf", folder);
-	snprintf(dropins, sizeof(dropins), "%s/conf.d", folder);
-	snprintf(kept, sizeof(kept), "%s/kept", folder);
+	assert_non_null(mkdtemp(dir));
+	snprintf(conf, sizeof(conf), "%s/pathd.conf", dir);
+	snprintf(dropins, sizeof(dropins), "%s/conf.d", dir);
+	snprintf(backup_dir, sizeof(backup_dir), "%s/kept", dir);
 	snprintf(first, sizeof(first), "%s/10.conf", dropins);
 	snprintf(second, sizeof(second), "%s/20.conf", dropins);
 	assert_int_equal(mkdir(dropins, 0700), 0);
 	write_file(first, "[session]\npath-timeout = 400\n");
 	write_file(second, "[session]\nnop-interval = 400\n");
 	assert_int_equal(config_load(conf, false, dropins, &config, &fault), 0);
-	assert_int_equal(config_keep_files(config, kept, &fault), 0);
+	assert_int_equal(config_backup_files(config, backup_dir, &fault), 0);
 	config_free(config);
 
 	write_file(first, "[session]\npath-timeout = 0\n");
 	write_file(second, "[session]\nnop-interval = 500\n");
-	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), 0);
-	assert_non_null(strstr(mistake.text, "conf.d/10.conf:2"));
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_non_null(strstr(dropin_error.text, "conf.d/10.conf:2"));
 	assert_int_equal(config->session.timers.path_timeout_ms, 400);
 	assert_int_equal(config->session.timers.nop_interval_ms, 500);
 	config_free(config);
@@ -574,8 +574,8 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	/* Each file is valid, but the two conflict, so one falls back to its backup. */
 	write_file(first, "[session]\nreconnect-min = 5000\n");
 	write_file(second, "[session]\nreconnect-max = 4000\n");
-	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), 0);
-	assert_non_null(strstr(mistake.text, "reconnect-min"));
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_non_null(strstr(dropin_error.text, "reconnect-min"));
 	assert_int_equal(config->session.reconnect_min_ms, 5000);
 	assert_int_equal(config->session.timers.nop_interval_ms, 400);
 	config_free(config);
@@ -583,8 +583,8 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	/* An unrelated file still applies, even if it is new. */
 	snprintf(third, sizeof(third), "%s/15.conf", dropins);
 	write_file(third, "[reservation]\nuse = yes\n");
-	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), 0);
-	assert_non_null(strstr(mistake.text, "reconnect-min"));
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_non_null(strstr(dropin_error.text, "reconnect-min"));
 	assert_true(config->reservation.use);
 	config_free(config);
 
@@ -592,18 +592,18 @@ static void a_wrong_dropin_says_what_it_said_before(void **state)
 	unlink(first);
 	snprintf(first, sizeof(first), "%s/30.conf", dropins);
 	write_file(first, "[sesion]\n");
-	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), 0);
-	assert_non_null(strstr(mistake.text, "[sesion]"));
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), 0);
+	assert_non_null(strstr(dropin_error.text, "[sesion]"));
 	config_free(config);
 	write_file(conf, "[sesion]\n");
-	assert_int_equal(config_load_kept(conf, false, dropins, kept, &config, &mistake, &fault), -EINVAL);
+	assert_int_equal(config_load_fallback(conf, false, dropins, backup_dir, &config, &dropin_error, &fault), -EINVAL);
 
-	snprintf(command, sizeof(command), "rm -r %s", folder);
+	snprintf(command, sizeof(command), "rm -r %s", dir);
 	assert_int_equal(system(command), 0);
 }
 
 /* The help text is a valid configuration file that shows the default of every option. */
-static void help_is_a_file(void **state)
+static void help_text_parses_to_defaults(void **state)
 {
 	cleanup(config_freep) struct config *from_help = NULL;
 	cleanup(config_freep) struct config *none = config_new();
@@ -622,43 +622,43 @@ static void help_is_a_file(void **state)
 	assert_memory_equal(from_help, none, offsetof(struct config, devices));
 }
 
-static void options_of_the_other_plane_are_idle(void **state)
+static void options_of_other_plane_are_listed_as_ignored(void **state)
 {
 	cleanup(config_freep) struct config *config =
 		load("[session]\ncoalesce = yes\ncoalesce-us = 500\n[map]\nrr-min-io = 7\n"
 		     "allow-second-user = yes\nfailback = manual\n");
 	char text[100];
 
-	config_idle(config, "kernel", text, sizeof(text));
+	config_ignored_options(config, "kernel", text, sizeof(text));
 	assert_string_equal(text, "coalesce, rr-min-io");
-	config_idle(config, "engine", text, sizeof(text));
+	config_ignored_options(config, "engine", text, sizeof(text));
 	assert_string_equal(text, "allow-second-user");
-	config_idle(config, "kernel", text, 12); /* truncated to fit the buffer */
+	config_ignored_options(config, "kernel", text, 12); /* truncated to fit the buffer */
 	assert_string_equal(text, "coalesce, r");
 }
 
 int main(void)
 {
 	static const struct CMUnitTest others[] = {
-		cmocka_unit_test(defaults),
-		cmocka_unit_test(values_arrive),
-		cmocka_unit_test(reservation_defaults),
-		cmocka_unit_test(reservation_values_arrive),
-		cmocka_unit_test(reservation_types_have_one_name),
-		cmocka_unit_test(an_option_goes_by_its_former_name),
-		cmocka_unit_test(a_number_may_have_capital_letters),
-		cmocka_unit_test(wishes_arrive),
-		cmocka_unit_test(devices_stand_on_map),
-		cmocka_unit_test(claims),
-		cmocka_unit_test(claims_of_transports),
-		cmocka_unit_test(options_of_the_other_plane_are_idle),
-		cmocka_unit_test(fixed_options_are_told),
-		cmocka_unit_test(a_reload_tells_that_access_stays),
-		cmocka_unit_test(fixed_options_stay_in_a_reload),
-		cmocka_unit_test(a_pattern_has_nothing_of_the_one_before),
-		cmocka_unit_test(files_and_dropins),
-		cmocka_unit_test(a_wrong_dropin_says_what_it_said_before),
-		cmocka_unit_test(help_is_a_file),
+		cmocka_unit_test(empty_file_gives_defaults),
+		cmocka_unit_test(options_are_parsed),
+		cmocka_unit_test(empty_file_gives_reservation_defaults),
+		cmocka_unit_test(reservation_options_are_parsed),
+		cmocka_unit_test(reservation_type_names_are_accepted),
+		cmocka_unit_test(old_option_name_is_accepted),
+		cmocka_unit_test(only_hexadecimal_wwids_are_lowercased),
+		cmocka_unit_test(portal_login_and_map_sections_are_parsed),
+		cmocka_unit_test(device_section_inherits_from_map_section),
+		cmocka_unit_test(claim_follows_include_and_exclude_patterns),
+		cmocka_unit_test(claim_follows_transports_option),
+		cmocka_unit_test(options_of_other_plane_are_listed_as_ignored),
+		cmocka_unit_test(reload_reports_changed_start_only_option),
+		cmocka_unit_test(reload_reports_changed_access_options),
+		cmocka_unit_test(reload_keeps_start_only_options),
+		cmocka_unit_test(pattern_has_no_bytes_of_previous_pattern),
+		cmocka_unit_test(dropins_override_main_file_in_name_order),
+		cmocka_unit_test(invalid_dropin_falls_back_to_backup),
+		cmocka_unit_test(help_text_parses_to_defaults),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
 

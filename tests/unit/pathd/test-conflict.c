@@ -80,36 +80,36 @@ static pid_t lock_file(const char *root, const char *name)
 	return pid;
 }
 
-static void end_process(pid_t pid)
+static void kill_process(pid_t pid)
 {
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 }
 
-static void nobody_is_there(void **state)
+static void empty_root_has_no_conflict(void **state)
 {
 	struct conflict conflict;
 	struct fault fault = { 0 };
 
-	conflict_look(*state, &conflict);
+	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 	assert_int_equal(conflict.iscsid, CONFLICT_ABSENT);
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), 0);
 	assert_null(conflict_warning(&conflict, true, true));
 }
 
-static void a_lock_says_that_it_runs(void **state)
+static void locked_pid_file_means_running(void **state)
 {
 	struct conflict conflict;
 	struct fault fault = { 0 };
 	pid_t pid;
 
 	put_file(*state, "run/multipathd.pid", "12\n");
-	conflict_look(*state, &conflict);
+	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT); /* stale, unlocked PID file */
 	pid = lock_file(*state, "run/multipathd.pid");
-	conflict_look(*state, &conflict);
-	end_process(pid);
+	conflict_detect(*state, &conflict);
+	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
 	assert_int_equal(conflict.multipathd_pid, pid);
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
@@ -121,7 +121,7 @@ static void a_lock_says_that_it_runs(void **state)
 /*
  * pathd's replacement for multipathd uses the same socket and process name, and so do its clients.
  */
-static void ours_is_none_of_them(void **state)
+static void running_replacement_is_not_a_conflict(void **state)
 {
 	struct conflict conflict;
 	pid_t pid;
@@ -129,51 +129,51 @@ static void ours_is_none_of_them(void **state)
 	put_file(*state, CONFLICT_OWN_LOCK + 1, "");
 	put_file(*state, "proc/812/comm", "multipathd\n");
 	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
-	conflict_look(*state, &conflict);
+	conflict_detect(*state, &conflict);
 	/* the replacement's lock is not held */
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
 	pid = lock_file(*state, CONFLICT_OWN_LOCK + 1);
-	conflict_look(*state, &conflict);
-	end_process(pid);
+	conflict_detect(*state, &conflict);
+	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 	assert_true(conflict.replaced);
 	put_file(*state, "run/multipathd.pid", "12\n");
 	pid = lock_file(*state, "run/multipathd.pid");
-	conflict_look(*state, &conflict);
-	end_process(pid);
+	conflict_detect(*state, &conflict);
+	kill_process(pid);
 	assert_int_equal(conflict.multipathd, CONFLICT_RUNS);
 }
 
 /* The service manager owns the socket and would start pathd's replacement for multipathd. */
-static void what_took_its_place_may_wait(void **state)
+static void socket_of_replacement_is_not_a_conflict(void **state)
 {
 	struct conflict conflict;
 	char path[256];
 
 	put_file(*state, "usr/sbin/multipath", "");
 	put_file(*state, "proc/net/unix", SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
-	conflict_look(*state, &conflict);
-	assert_int_equal(conflict.multipathd, CONFLICT_WAITS);
+	conflict_detect(*state, &conflict);
+	assert_int_equal(conflict.multipathd, CONFLICT_ACTIVATABLE);
 	snprintf(path, sizeof(path), "%s/usr/sbin/multipathd", (char *)*state);
 	assert_int_equal(symlink("/usr/libexec/pathd-compat/multipathd", path), 0);
-	conflict_look(*state, &conflict);
+	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 }
 
-static void a_process_says_that_it_runs(void **state)
+static void matching_process_name_means_running(void **state)
 {
 	struct conflict conflict;
 
 	put_file(*state, "proc/self/comm", "iscsid\n");
 	put_file(*state, "proc/7/comm", "multipathd-not\n");
 	put_file(*state, "proc/812/comm", "iscsid\n");
-	conflict_look(*state, &conflict);
+	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
 	assert_int_equal(conflict.iscsid, CONFLICT_RUNS);
 	assert_int_equal(conflict.iscsid_pid, 812);
 }
 
-static void a_socket_says_that_it_waits(void **state)
+static void listening_socket_means_activatable(void **state)
 {
 	struct conflict conflict;
 	struct fault fault = { 0 };
@@ -181,18 +181,18 @@ static void a_socket_says_that_it_waits(void **state)
 	put_file(*state, "proc/net/unix",
 		 SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd2") SOCKET("")
 			 SOCKET("@ISCSIADM_ABSTRACT_NAMESPACE@@"));
-	conflict_look(*state, &conflict);
+	conflict_detect(*state, &conflict);
 	assert_int_equal(conflict.multipathd, CONFLICT_ABSENT);
-	assert_int_equal(conflict.iscsid, CONFLICT_WAITS);
+	assert_int_equal(conflict.iscsid, CONFLICT_ACTIVATABLE);
 	put_file(*state, "proc/net/unix",
 		 SOCKETS SOCKET("@/org/kernel/linux/storage/multipathd"));
-	conflict_look(*state, &conflict);
-	assert_int_equal(conflict.multipathd, CONFLICT_WAITS);
+	conflict_detect(*state, &conflict);
+	assert_int_equal(conflict.multipathd, CONFLICT_ACTIVATABLE);
 	assert_int_equal(conflict_refuse(&conflict, false, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "started by its socket"));
 }
 
-static void beside_is_the_administrators_word(void **state)
+static void coexist_option_allows_multipathd(void **state)
 {
 	struct conflict conflict = { .multipathd = CONFLICT_RUNS };
 	struct fault fault = { 0 };
@@ -200,10 +200,10 @@ static void beside_is_the_administrators_word(void **state)
 	assert_int_equal(conflict_refuse(&conflict, true, &fault), 0);
 	assert_null(conflict_warning(&conflict, false, false));
 	assert_non_null(strstr(conflict_warning(&conflict, true, false), "\"scsi:iscsi\""));
-	conflict.spares_iscsi = true;
+	conflict.blacklists_iscsi = true;
 	assert_null(conflict_warning(&conflict, true, false));
 	assert_non_null(strstr(conflict_warning(&conflict, true, true), "by include"));
-	conflict.spares_all = true;
+	conflict.blacklists_all = true;
 	assert_null(conflict_warning(&conflict, true, true));
 }
 
@@ -254,41 +254,41 @@ static void check_conf(void **state)
 	assert_non_null(made);
 	made = strdup(root);
 	put_file(root, "etc/multipath.conf", row->text);
-	conflict_look(root, &conflict);
-	assert_int_equal(conflict.spares_iscsi, row->iscsi);
-	assert_int_equal(conflict.spares_all, row->all);
+	conflict_detect(root, &conflict);
+	assert_int_equal(conflict.blacklists_iscsi, row->iscsi);
+	assert_int_equal(conflict.blacklists_all, row->all);
 	remove_root(&made);
 }
 
-static void a_drop_in_counts(void **state)
+static void blacklist_in_dropin_applies(void **state)
 {
 	struct conflict conflict;
 
 	put_file(*state, "etc/multipath/conf.d/pathd.conf",
 		 "blacklist {\n\tprotocol \"scsi:iscsi\"\n}\n");
 	put_file(*state, "etc/multipath/conf.d/other", "blacklist {\n\tdevnode .*\n}\n");
-	conflict_look(*state, &conflict);
-	assert_true(conflict.spares_iscsi);
-	assert_false(conflict.spares_all);
+	conflict_detect(*state, &conflict);
+	assert_true(conflict.blacklists_iscsi);
+	assert_false(conflict.blacklists_all);
 }
 
 #define ROOT_TEST(function) cmocka_unit_test_setup_teardown(function, make_root, remove_root)
 
-static void who_comes_later_is_named_with_the_remedy(void **state)
+static void service_started_later_is_reported_with_hint(void **state)
 {
-	struct fault found[CONFLICT_NEIGHBOURS];
+	struct fault found[CONFLICT_SERVICES];
 
-	conflict_neighbours(*state, false, found);
+	conflict_check_services(*state, false, found);
 	assert_int_equal(found[0].code, 0);
 	assert_int_equal(found[1].code, 0);
 	put_file(*state, "proc/812/comm", "multipathd\n");
 	put_file(*state, "run/systemd/units/invocation:open-iscsi.service", "");
-	conflict_neighbours(*state, false, found);
+	conflict_check_services(*state, false, found);
 	assert_int_equal(found[0].code, -EBUSY);
 	assert_int_equal(found[1].code, -EBUSY);
 	assert_non_null(strstr(found[1].text, "daemon-reload")); /* the message is not truncated */
 	put_file(*state, "etc/systemd/system/open-iscsi.service.d/pathd.conf", "[Service]\nExecStop=\n");
-	conflict_neighbours(*state, true, found);
+	conflict_check_services(*state, true, found);
 	assert_int_equal(found[0].code, 0);
 	assert_int_equal(found[1].code, 0);
 }
@@ -296,15 +296,15 @@ static void who_comes_later_is_named_with_the_remedy(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROOT_TEST(nobody_is_there),
-		ROOT_TEST(a_lock_says_that_it_runs),
-		ROOT_TEST(ours_is_none_of_them),
-		ROOT_TEST(what_took_its_place_may_wait),
-		ROOT_TEST(a_process_says_that_it_runs),
-		ROOT_TEST(a_socket_says_that_it_waits),
-		cmocka_unit_test(beside_is_the_administrators_word),
-		ROOT_TEST(a_drop_in_counts),
-		ROOT_TEST(who_comes_later_is_named_with_the_remedy),
+		ROOT_TEST(empty_root_has_no_conflict),
+		ROOT_TEST(locked_pid_file_means_running),
+		ROOT_TEST(running_replacement_is_not_a_conflict),
+		ROOT_TEST(socket_of_replacement_is_not_a_conflict),
+		ROOT_TEST(matching_process_name_means_running),
+		ROOT_TEST(listening_socket_means_activatable),
+		cmocka_unit_test(coexist_option_allows_multipathd),
+		ROOT_TEST(blacklist_in_dropin_applies),
+		ROOT_TEST(service_started_later_is_reported_with_hint),
 	};
 	struct CMUnitTest rows[ARRAY_SIZE(conf_rows)] = { 0 };
 	int failed;

@@ -18,7 +18,7 @@
 struct row {
 	const char *name;
 	bool has_group;
-	bool others_read;
+	bool unprivileged_status;
 	uid_t uid;
 	gid_t gid;
 	gid_t second_group;
@@ -43,14 +43,14 @@ static void check_row(void **state)
 	const struct access_rule rule = { .daemon_uid = DAEMON,
 					  .group = GROUP,
 					  .has_group = row->has_group,
-					  .others_read = row->others_read };
+					  .unprivileged_status = row->unprivileged_status };
 	const gid_t groups[] = { 7, row->second_group };
 	const struct access_peer peer = { row->uid, row->gid, groups, ARRAY_SIZE(groups) };
 
 	assert_int_equal(access_decide(&rule, &peer), row->level);
 }
 
-static void the_kernel_tells_who_connected(void **state)
+static void access_uses_socket_peer_credentials(void **state)
 {
 	const struct access_rule rule = { .daemon_uid = geteuid() };
 	enum access_level level = ACCESS_NONE;
@@ -69,7 +69,7 @@ static void the_kernel_tells_who_connected(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		[ARRAY_SIZE(rows)] = cmocka_unit_test(the_kernel_tells_who_connected),
+		[ARRAY_SIZE(rows)] = cmocka_unit_test(access_uses_socket_peer_credentials),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -28,7 +28,7 @@
 #include "interface.h"
 #include "varlink-idl.h"
 
-struct question {
+struct query {
 	const char *method;
 	const char *parameters;
 	const char *path; /* JSON pointer into the reply */
@@ -37,7 +37,7 @@ struct question {
 
 /* ---- protocol ---- */
 
-static void who_we_are(void **state)
+static void service_info_describes_org_pathd(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -45,18 +45,18 @@ static void who_we_are(void **state)
 
 	fixture_write(fixture, fd, "{\"method\":\"org.varlink.service.GetInfo\"}");
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/parameters/interfaces/1"), "org.pathd");
+	assert_string_equal(reply_text(answer, "/parameters/interfaces/1"), "org.pathd");
 	json_object_put(answer);
 	fixture_write(fixture, fd,
 		      "{\"method\":\"org.varlink.service.GetInterfaceDescription\","
 		      "\"parameters\":{\"interface\":\"org.pathd\"}}");
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/parameters/description"), interface_text);
+	assert_string_equal(reply_text(answer, "/parameters/description"), interface_text);
 	json_object_put(answer);
 	close(fd);
 }
 
-static const struct question strangers[] = {
+static const struct query invalid_calls[] = {
 	{ "org.varlink.service.Nothing", NULL, "/error", "org.varlink.service.MethodNotFound" },
 	{ "org.varlink.service.GetInterfaceDescription", "{\"interface\":\"a.b\"}", "/error",
 	  "org.varlink.service.InterfaceNotFound" },
@@ -67,27 +67,27 @@ static const struct question strangers[] = {
 	{ "org.pathd.ListMaps", "{\"x\":1}", "/parameters/parameter", "x" },
 };
 
-static void what_is_not_there_is_named(void **state)
+static void unknown_method_or_parameter_returns_error(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 
-	for (size_t i = 0; i < ARRAY_SIZE(strangers); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(invalid_calls); i++) {
 		struct json_object *answer;
 		char text[256];
 
 		snprintf(text, sizeof(text), "{\"method\":\"%s\",\"parameters\":%s}",
-			 strangers[i].method,
-			 strangers[i].parameters ? strangers[i].parameters : "{}");
+			 invalid_calls[i].method,
+			 invalid_calls[i].parameters ? invalid_calls[i].parameters : "{}");
 		fixture_write(fixture, fd, text);
 		answer = fixture_read(fixture, fd);
-		assert_string_equal(answer_text(answer, strangers[i].path), strangers[i].text);
+		assert_string_equal(reply_text(answer, invalid_calls[i].path), invalid_calls[i].text);
 		json_object_put(answer);
 	}
 	close(fd);
 }
 
-static void what_is_no_call_ends_the_connection(void **state)
+static void malformed_call_closes_connection(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -95,13 +95,13 @@ static void what_is_no_call_ends_the_connection(void **state)
 
 	fixture_write(fixture, fd, "hello");
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/error"), "org.varlink.service.InvalidParameter");
+	assert_string_equal(reply_text(answer, "/error"), "org.varlink.service.InvalidParameter");
 	json_object_put(answer);
 	assert_true(fixture_closed(fixture, fd));
 	close(fd);
 }
 
-static void a_message_too_long_ends_the_connection(void **state)
+static void oversized_message_closes_connection(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -111,18 +111,18 @@ static void a_message_too_long_ends_the_connection(void **state)
 	memset(bytes, ' ', sizeof(bytes));
 	for (size_t sent = 0; sent < VARLINK_MESSAGE_MAX; sent += sizeof(bytes)) {
 		assert_int_equal(send(fd, bytes, sizeof(bytes), MSG_NOSIGNAL), sizeof(bytes));
-		fixture_turn(fixture);
+		fixture_run_loop(fixture);
 	}
 	assert_int_equal(send(fd, bytes, 1, MSG_NOSIGNAL), 1);
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/parameters/reason"),
+	assert_string_equal(reply_text(answer, "/parameters/reason"),
 			    "message longer than 65536 bytes");
 	json_object_put(answer);
 	assert_true(fixture_closed(fixture, fd));
 	close(fd);
 }
 
-static void answers_come_in_the_order_of_the_calls(void **state)
+static void replies_are_sent_in_call_order(void **state)
 {
 	static const char both[] =
 		"{\"method\":\"org.pathd.RemoveTarget\",\"parameters\":{\"target\":\"iqn.a\"}}\0"
@@ -138,12 +138,12 @@ static void answers_come_in_the_order_of_the_calls(void **state)
 	assert_string_equal(json_object_to_json_string_ext(answer, 0), "{\"parameters\":{}}");
 	json_object_put(answer);
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/parameters/source"), "stored");
+	assert_string_equal(reply_text(answer, "/parameters/source"), "stored");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void many_calls_in_one_write_are_all_answered(void **state)
+static void pipelined_calls_all_get_replies(void **state)
 {
 	static const char call[] = "{\"method\":\"org.pathd.GetNode\"}";
 	struct fixture *fixture = *state;
@@ -164,16 +164,16 @@ static void many_calls_in_one_write_are_all_answered(void **state)
 
 /* ---- fairness under load ---- */
 
-#define OTHERS 4 /* event sources that are always ready */
+#define BUSY_SOURCES 4 /* event sources that are always ready */
 
-static int on_other(sd_event_source *source, int fd, uint32_t events, void *turns)
+static int on_busy_source(sd_event_source *source, int fd, uint32_t events, void *dispatches)
 {
-	++*(unsigned int *)turns;
+	++*(unsigned int *)dispatches;
 	return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
 }
 
 /* Runs one event loop iteration and returns true if it produced a reply on @fd. */
-static bool answered_in_turn(const struct fixture *fixture, int fd)
+static bool replied_in_iteration(const struct fixture *fixture, int fd)
 {
 	char answer[1000];
 
@@ -181,51 +181,51 @@ static bool answered_in_turn(const struct fixture *fixture, int fd)
 	return recv(fd, answer, sizeof(answer), MSG_DONTWAIT) > 0;
 }
 
-static void send_question(int fd)
+static void send_get_node(int fd)
 {
 	static const char call[] = "{\"method\":\"org.pathd.GetNode\"}";
 
 	assert_int_equal(send(fd, call, sizeof(call), MSG_NOSIGNAL), sizeof(call));
 }
 
-static void a_call_goes_first_but_holds_up_nobody(void **state)
+static void calls_have_priority_without_starving_other_work(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
-	sd_event_source *sources[OTHERS];
-	unsigned int turns[OTHERS] = { 0 }, answers = 0;
+	sd_event_source *sources[BUSY_SOURCES];
+	unsigned int dispatches[BUSY_SOURCES] = { 0 }, answers = 0;
 
-	fixture_turn(fixture);
-	for (size_t i = 0; i < OTHERS; i++) {
-		assert_return_code(loop_add_work(fixture->event, &sources[i], on_other, &turns[i]),
+	fixture_run_loop(fixture);
+	for (size_t i = 0; i < BUSY_SOURCES; i++) {
+		assert_return_code(loop_add_work(fixture->event, &sources[i], on_busy_source, &dispatches[i]),
 				   0);
 		sd_event_source_set_enabled(sources[i], SD_EVENT_ONESHOT);
 	}
 	for (size_t i = 0; i < 10; i++)
-		assert_false(answered_in_turn(fixture, fd));
-	send_question(fd);
-	assert_true(answered_in_turn(fixture, fd));
+		assert_false(replied_in_iteration(fixture, fd));
+	send_get_node(fd);
+	assert_true(replied_in_iteration(fixture, fd));
 	/*
 	 * A client that calls again immediately queues behind the sources that were already
 	 * waiting.
 	 */
-	memset(turns, 0, sizeof(turns));
-	send_question(fd);
+	memset(dispatches, 0, sizeof(dispatches));
+	send_get_node(fd);
 	for (size_t i = 0; i < 100; i++) {
-		if (!answered_in_turn(fixture, fd))
+		if (!replied_in_iteration(fixture, fd))
 			continue;
 		answers++;
-		send_question(fd);
+		send_get_node(fd);
 	}
 	assert_in_range(answers, 10, 40);
-	for (size_t i = 0; i < OTHERS; i++) {
-		assert_in_range(turns[i], 10, 40);
+	for (size_t i = 0; i < BUSY_SOURCES; i++) {
+		assert_in_range(dispatches[i], 10, 40);
 		sd_event_source_disable_unref(sources[i]);
 	}
 	close(fd);
 }
 
-static void a_oneway_call_has_no_answer(void **state)
+static void oneway_call_gets_no_reply(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -237,7 +237,7 @@ static void a_oneway_call_has_no_answer(void **state)
 		"\"oneway\":true}");
 	assert_string_equal(fixture->manager.asked, "target_remove iqn.a");
 	/* The next call does not wait for the oneway call to complete. */
-	answer = fixture_ask(fixture, fd, "GetNode", NULL);
+	answer = fixture_request(fixture, fd, "GetNode", NULL);
 	json_object_put(answer);
 	fake_done(&fixture->manager, NULL);
 	assert_null(fixture_read(fixture, fd));
@@ -257,7 +257,7 @@ static void a_oneway_reservation_request_is_executed(void **state)
 	close(fd);
 }
 
-static void who_half_closes_still_gets_the_answer(void **state)
+static void half_closed_client_gets_reply(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -265,7 +265,7 @@ static void who_half_closes_still_gets_the_answer(void **state)
 
 	fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 	shutdown(fd, SHUT_WR);
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 	fake_done(&fixture->manager, NULL);
 	answer = fixture_read(fixture, fd);
 	assert_non_null(answer);
@@ -274,7 +274,7 @@ static void who_half_closes_still_gets_the_answer(void **state)
 	close(fd);
 }
 
-static void a_client_may_leave_before_the_answer(void **state)
+static void disconnect_during_call_is_harmless(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -282,14 +282,14 @@ static void a_client_may_leave_before_the_answer(void **state)
 
 	fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 	close(fd);
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 	assert_non_null(fixture->manager.reply.done);
 	fake_done(&fixture->manager, &(struct fault){ .code = -EIO, .text = "late" });
-	json_object_put(fixture_ask(fixture, other, "GetNode", NULL));
+	json_object_put(fixture_request(fixture, other, "GetNode", NULL));
 	close(other);
 }
 
-static void the_server_may_end_before_the_answer(void **state)
+static void server_close_cancels_pending_reply(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -303,7 +303,7 @@ static void the_server_may_end_before_the_answer(void **state)
 	close(fd);
 }
 
-static void there_is_a_limit_of_clients(void **state)
+static void client_over_limit_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
 	int fds[CONTROL_CLIENTS_MAX + 1];
@@ -311,18 +311,18 @@ static void there_is_a_limit_of_clients(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
 		fds[i] = fixture_connect(fixture);
-		fixture_turn(fixture);
+		fixture_run_loop(fixture);
 	}
-	json_object_put(fixture_ask(fixture, fds[CONTROL_CLIENTS_MAX - 1], "GetNode", NULL));
+	json_object_put(fixture_request(fixture, fds[CONTROL_CLIENTS_MAX - 1], "GetNode", NULL));
 	answer = fixture_read(fixture, fds[CONTROL_CLIENTS_MAX]);
-	assert_string_equal(answer_text(answer, "/error"), "org.pathd.LimitReached");
-	assert_string_equal(answer_text(answer, "/parameters/cause"), "too-many-connections");
+	assert_string_equal(reply_text(answer, "/error"), "org.pathd.LimitReached");
+	assert_string_equal(reply_text(answer, "/parameters/cause"), "too-many-connections");
 	json_object_put(answer);
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		close(fds[i]);
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 	fds[0] = fixture_connect(fixture);
-	json_object_put(fixture_ask(fixture, fds[0], "GetNode", NULL));
+	json_object_put(fixture_request(fixture, fds[0], "GetNode", NULL));
 	close(fds[0]);
 }
 
@@ -339,13 +339,13 @@ static int subscribe(struct fixture *fixture, const char *parameters)
 		 parameters);
 	fixture_write(fixture, fd, text);
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/continues"), "true");
-	assert_string_equal(answer_text(answer, "/parameters/event"), "");
+	assert_string_equal(reply_text(answer, "/continues"), "true");
+	assert_string_equal(reply_text(answer, "/parameters/event"), "");
 	json_object_put(answer);
 	return fd;
 }
 
-static void events_come_as_they_happen(void **state)
+static void events_reach_matching_subscribers(void **state)
 {
 	struct fixture *fixture = *state;
 	const int all = subscribe(fixture, "{}");
@@ -355,14 +355,14 @@ static void events_come_as_they_happen(void **state)
 	assert_string_equal(fixture->manager.asked, "subscribe 7");
 	fake_event(&fixture->manager, 8, "connection lost");
 	answer = fixture_read(fixture, all);
-	fixture_fits(fixture, "Subscribe", answer);
-	assert_string_equal(answer_text(answer, "/continues"), "true");
-	assert_string_equal(answer_text(answer, "/parameters/event/to"), "waiting");
-	assert_string_equal(answer_text(answer, "/parameters/event/sequence"), "8");
+	fixture_check_reply(fixture, "Subscribe", answer);
+	assert_string_equal(reply_text(answer, "/continues"), "true");
+	assert_string_equal(reply_text(answer, "/parameters/event/to"), "waiting");
+	assert_string_equal(reply_text(answer, "/parameters/event/sequence"), "8");
 	json_object_put(answer);
 	assert_null(fixture_read(fixture, maps));
 	close(all);
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 	fake_event(&fixture->manager, 9, "again");
 	assert_null(fixture->manager.subscriptions[0]);
 	assert_non_null(fixture->manager.subscriptions[1]);
@@ -370,7 +370,7 @@ static void events_come_as_they_happen(void **state)
 }
 
 /* The filter is limited because each event is compared with every entry. */
-static void a_filter_has_a_bound(void **state)
+static void oversized_event_filter_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -385,12 +385,12 @@ static void a_filter_has_a_bound(void **state)
 		 nouns);
 	fixture_write(fixture, fd, text);
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/parameters/parameter"), "nouns");
+	assert_string_equal(reply_text(answer, "/parameters/parameter"), "nouns");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void a_subscriber_that_does_not_read_is_dropped(void **state)
+static void slow_subscriber_is_dropped(void **state)
 {
 	struct fixture *fixture = *state;
 	const int slow = subscribe(fixture, "{}");
@@ -405,7 +405,7 @@ static void a_subscriber_that_does_not_read_is_dropped(void **state)
 	text[sizeof(text) - 1] = '\0';
 	for (sent = 0; sent < 4000 && fixture->manager.subscriptions[0]; sent++) {
 		fake_event(&fixture->manager, sent + 1, text);
-		fixture_turn(fixture);
+		fixture_run_loop(fixture);
 		answer = fixture_read(fixture, quick);
 		assert_non_null(answer);
 		json_object_put(answer);
@@ -413,24 +413,24 @@ static void a_subscriber_that_does_not_read_is_dropped(void **state)
 	assert_null(fixture->manager.subscriptions[0]);
 	assert_non_null(fixture->manager.subscriptions[1]);
 	while (*error == '\0' && (answer = fixture_read(fixture, slow))) {
-		if (*answer_text(answer, "/error"))
+		if (*reply_text(answer, "/error"))
 			error = "dropped";
 		else
 			got++;
 		if (*error)
-			assert_string_equal(answer_text(answer, "/error"),
+			assert_string_equal(reply_text(answer, "/error"),
 					    "org.pathd.SlowSubscriber");
 		json_object_put(answer);
 	}
 	assert_string_equal(error, "dropped");
 	assert_true(got < sent);
 	/* The connection remains usable. */
-	json_object_put(fixture_ask(fixture, slow, "GetNode", NULL));
+	json_object_put(fixture_request(fixture, slow, "GetNode", NULL));
 	close(slow);
 	close(quick);
 }
 
-static void answers_before_a_subscription_are_not_dropped_with_it(void **state)
+static void dropping_subscription_keeps_earlier_replies(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -448,18 +448,18 @@ static void answers_before_a_subscription_are_not_dropped_with_it(void **state)
 	text[sizeof(text) - 1] = '\0';
 	for (uint64_t i = 1; i < 4000 && fixture->manager.subscriptions[0]; i++) {
 		fake_event(&fixture->manager, i, text);
-		fixture_turn(fixture);
+		fixture_run_loop(fixture);
 	}
 	assert_null(fixture->manager.subscriptions[0]);
 	for (size_t i = 0; i < 60; i++) {
 		answer = fixture_read(fixture, fd);
-		assert_true(*answer_text(answer, "/parameters/description"));
+		assert_true(*reply_text(answer, "/parameters/description"));
 		json_object_put(answer);
 	}
 	close(fd);
 }
 
-static void out_of_descriptors_turns_clients_away(void **state)
+static void client_is_rejected_when_out_of_descriptors(void **state)
 {
 	struct fixture *fixture = *state;
 	int fds[1024];
@@ -475,21 +475,21 @@ static void out_of_descriptors_turns_clients_away(void **state)
 			break;
 	}
 	fixture_connect_fd(fixture, client);
-	fixture_turn(fixture);
+	fixture_run_loop(fixture);
 	answer = fixture_read(fixture, client);
 	while (count > 0)
 		close(fds[--count]);
-	assert_string_equal(answer_text(answer, "/error"), "org.pathd.LimitReached");
+	assert_string_equal(reply_text(answer, "/error"), "org.pathd.LimitReached");
 	json_object_put(answer);
 	close(client);
 	client = fixture_connect(fixture);
-	json_object_put(fixture_ask(fixture, client, "GetNode", NULL));
+	json_object_put(fixture_request(fixture, client, "GetNode", NULL));
 	close(client);
 }
 
 /* ---- the socket ---- */
 
-static void the_socket_is_for_root_and_the_group(void **state)
+static void socket_mode_follows_access_option(void **state)
 {
 	struct fixture *fixture = *state;
 	char path[128];
@@ -501,7 +501,7 @@ static void the_socket_is_for_root_and_the_group(void **state)
 	control_close(fixture->control);
 	fixture->control = NULL;
 	assert_int_equal(stat(path, &file), -1);
-	fixture->config->daemon.others_read = true;
+	fixture->config->daemon.unprivileged_status = true;
 	assert_int_equal(control_open(fixture->event, &fixture->manager, fixture->config,
 				      &fixture->control, NULL),
 			 0);
@@ -526,7 +526,7 @@ static int connect_as_nobody(struct fixture *fixture)
 	return fd;
 }
 
-static void others_may_do_nothing(void **state)
+static void unprivileged_user_is_denied_by_default(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct method *method;
@@ -537,20 +537,20 @@ static void others_may_do_nothing(void **state)
 		skip();
 	fd = connect_as_nobody(fixture);
 	for (size_t i = 0; (method = method_at(i)); i++) {
-		answer = fixture_ask(fixture, fd, method->name, NULL);
-		assert_string_equal(answer_text(answer, "/error"), "org.pathd.PermissionDenied");
-		assert_string_equal(answer_text(answer, "/parameters/what"), method->name);
+		answer = fixture_request(fixture, fd, method->name, NULL);
+		assert_string_equal(reply_text(answer, "/error"), "org.pathd.PermissionDenied");
+		assert_string_equal(reply_text(answer, "/parameters/what"), method->name);
 		json_object_put(answer);
 	}
 	fixture_write(fixture, fd, "{\"method\":\"org.varlink.service.GetInfo\"}");
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/error"), "");
+	assert_string_equal(reply_text(answer, "/error"), "");
 	json_object_put(answer);
 	assert_string_equal(fixture->manager.asked, "");
 	close(fd);
 }
 
-static void others_may_read_when_allowed(void **state)
+static void unprivileged_user_can_only_read_if_allowed(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct method *method;
@@ -560,7 +560,7 @@ static void others_may_read_when_allowed(void **state)
 	if (geteuid() != 0)
 		skip();
 	control_close(fixture->control);
-	fixture->config->daemon.others_read = true;
+	fixture->config->daemon.unprivileged_status = true;
 	assert_int_equal(control_open(fixture->event, &fixture->manager, fixture->config,
 				      &fixture->control, NULL),
 			 0);
@@ -568,19 +568,19 @@ static void others_may_read_when_allowed(void **state)
 	for (size_t i = 0; (method = method_at(i)); i++) {
 		const char *denied = method->read ? "" : "org.pathd.PermissionDenied";
 
-		answer = fixture_ask(fixture, fd, method->name, NULL);
-		if ((strcmp(answer_text(answer, "/error"), "org.pathd.PermissionDenied") == 0) !=
+		answer = fixture_request(fixture, fd, method->name, NULL);
+		if ((strcmp(reply_text(answer, "/error"), "org.pathd.PermissionDenied") == 0) !=
 		    (*denied != '\0'))
-			fail_msg("%s: %s", method->name, answer_text(answer, "/error"));
+			fail_msg("%s: %s", method->name, reply_text(answer, "/error"));
 		json_object_put(answer);
 	}
 	close(fd);
 }
 
-static void others_cannot_take_all_connections(void **state)
+static void unprivileged_connections_are_limited(void **state)
 {
 	struct fixture *fixture = *state;
-	int fds[CONTROL_OTHERS_MAX + 1];
+	int fds[CONTROL_UNPRIVILEGED_MAX + 1];
 	struct json_object *answer;
 	int fd;
 
@@ -588,19 +588,19 @@ static void others_cannot_take_all_connections(void **state)
 		skip();
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
 		fds[i] = connect_as_nobody(fixture);
-		fixture_turn(fixture);
+		fixture_run_loop(fixture);
 	}
-	answer = fixture_read(fixture, fds[CONTROL_OTHERS_MAX]);
-	assert_string_equal(answer_text(answer, "/error"), "org.pathd.LimitReached");
+	answer = fixture_read(fixture, fds[CONTROL_UNPRIVILEGED_MAX]);
+	assert_string_equal(reply_text(answer, "/error"), "org.pathd.LimitReached");
 	json_object_put(answer);
 	fd = fixture_connect(fixture);
-	json_object_put(fixture_ask(fixture, fd, "GetNode", NULL));
+	json_object_put(fixture_request(fixture, fd, "GetNode", NULL));
 	close(fd);
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		close(fds[i]);
 }
 
-static void a_socket_in_use_is_not_taken(void **state)
+static void second_server_fails_with_eaddrinuse(void **state)
 {
 	struct fixture *fixture = *state;
 	struct control *second = NULL;
@@ -611,11 +611,11 @@ static void a_socket_in_use_is_not_taken(void **state)
 		control_open(fixture->event, &fixture->manager, fixture->config, &second, &fault),
 		-EADDRINUSE);
 	assert_null(second);
-	json_object_put(fixture_ask(fixture, fd, "GetNode", NULL));
+	json_object_put(fixture_request(fixture, fd, "GetNode", NULL));
 	close(fd);
 }
 
-static void a_socket_left_behind_is_replaced(void **state)
+static void stale_socket_is_replaced(void **state)
 {
 	struct fixture *fixture = *state;
 	char path[128];
@@ -633,40 +633,40 @@ static void a_socket_left_behind_is_replaced(void **state)
 				      &fixture->control, NULL),
 			 0);
 	fd = fixture_connect(fixture);
-	json_object_put(fixture_ask(fixture, fd, "GetNode", NULL));
+	json_object_put(fixture_request(fixture, fd, "GetNode", NULL));
 	close(fd);
 }
 
-#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, fixture_begin, fixture_end)
+#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
 
 int main(void)
 {
 	const struct rlimit limit = { 512, 512 }; /* for the test that uses up all descriptors */
 	const struct CMUnitTest tests[] = {
-		WITH_SERVER(who_we_are),
-		WITH_SERVER(what_is_not_there_is_named),
-		WITH_SERVER(what_is_no_call_ends_the_connection),
-		WITH_SERVER(a_message_too_long_ends_the_connection),
-		WITH_SERVER(answers_come_in_the_order_of_the_calls),
-		WITH_SERVER(many_calls_in_one_write_are_all_answered),
-		WITH_SERVER(a_call_goes_first_but_holds_up_nobody),
-		WITH_SERVER(a_oneway_call_has_no_answer),
+		WITH_SERVER(service_info_describes_org_pathd),
+		WITH_SERVER(unknown_method_or_parameter_returns_error),
+		WITH_SERVER(malformed_call_closes_connection),
+		WITH_SERVER(oversized_message_closes_connection),
+		WITH_SERVER(replies_are_sent_in_call_order),
+		WITH_SERVER(pipelined_calls_all_get_replies),
+		WITH_SERVER(calls_have_priority_without_starving_other_work),
+		WITH_SERVER(oneway_call_gets_no_reply),
 		WITH_SERVER(a_oneway_reservation_request_is_executed),
-		WITH_SERVER(who_half_closes_still_gets_the_answer),
-		WITH_SERVER(a_client_may_leave_before_the_answer),
-		WITH_SERVER(the_server_may_end_before_the_answer),
-		WITH_SERVER(there_is_a_limit_of_clients),
-		WITH_SERVER(events_come_as_they_happen),
-		WITH_SERVER(a_filter_has_a_bound),
-		WITH_SERVER(a_subscriber_that_does_not_read_is_dropped),
-		WITH_SERVER(answers_before_a_subscription_are_not_dropped_with_it),
-		WITH_SERVER(out_of_descriptors_turns_clients_away),
-		WITH_SERVER(the_socket_is_for_root_and_the_group),
-		WITH_SERVER(others_may_do_nothing),
-		WITH_SERVER(others_may_read_when_allowed),
-		WITH_SERVER(others_cannot_take_all_connections),
-		WITH_SERVER(a_socket_in_use_is_not_taken),
-		WITH_SERVER(a_socket_left_behind_is_replaced),
+		WITH_SERVER(half_closed_client_gets_reply),
+		WITH_SERVER(disconnect_during_call_is_harmless),
+		WITH_SERVER(server_close_cancels_pending_reply),
+		WITH_SERVER(client_over_limit_is_rejected),
+		WITH_SERVER(events_reach_matching_subscribers),
+		WITH_SERVER(oversized_event_filter_is_rejected),
+		WITH_SERVER(slow_subscriber_is_dropped),
+		WITH_SERVER(dropping_subscription_keeps_earlier_replies),
+		WITH_SERVER(client_is_rejected_when_out_of_descriptors),
+		WITH_SERVER(socket_mode_follows_access_option),
+		WITH_SERVER(unprivileged_user_is_denied_by_default),
+		WITH_SERVER(unprivileged_user_can_only_read_if_allowed),
+		WITH_SERVER(unprivileged_connections_are_limited),
+		WITH_SERVER(second_server_fails_with_eaddrinuse),
+		WITH_SERVER(stale_socket_is_replaced),
 	};
 
 	setrlimit(RLIMIT_NOFILE, &limit);

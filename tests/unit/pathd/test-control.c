@@ -26,7 +26,7 @@
 
 /* ---- the method table matches the interface description ---- */
 
-static void every_method_described_is_there_and_marked_alike(void **state)
+static void method_table_matches_interface(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct idl_method *description;
@@ -46,14 +46,14 @@ static void every_method_described_is_there_and_marked_alike(void **state)
 
 /* ---- queries ---- */
 
-struct question {
+struct query {
 	const char *method;
 	const char *parameters;
 	const char *path; /* JSON pointer into the reply */
 	const char *text;
 };
 
-static const struct question questions[] = {
+static const struct query queries[] = {
 	{ "GetStatus", NULL, "/parameters/state", "degraded" },
 	{ "GetStatus", NULL, "/parameters/problems/0/what", "map data" },
 	{ "GetStatus", NULL, "/parameters/problems/0/reason",
@@ -111,19 +111,19 @@ static const struct question questions[] = {
 	{ "GetMap", NULL, "/parameters/parameter", "map" },
 };
 
-static void questions_are_answered(void **state)
+static void queries_return_expected_values(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 
-	for (size_t i = 0; i < ARRAY_SIZE(questions); i++) {
-		const struct question *row = &questions[i];
-		struct json_object *answer = fixture_ask(fixture, fd, row->method, row->parameters);
+	for (size_t i = 0; i < ARRAY_SIZE(queries); i++) {
+		const struct query *row = &queries[i];
+		struct json_object *answer = fixture_request(fixture, fd, row->method, row->parameters);
 
-		if (strcmp(answer_text(answer, row->path), row->text) != 0)
+		if (strcmp(reply_text(answer, row->path), row->text) != 0)
 			fail_msg("%s %s: %s is \"%s\", not \"%s\"", row->method,
 				 row->parameters ? row->parameters : "", row->path,
-				 answer_text(answer, row->path), row->text);
+				 reply_text(answer, row->path), row->text);
 		json_object_put(answer);
 	}
 	close(fd);
@@ -367,12 +367,12 @@ static void check_command(struct fixture *fixture, int fd, const struct command 
 	answer = fixture_read(fixture, fd);
 	if (!answer)
 		fail_msg("%s did not answer", row->method);
-	fixture_fits(fixture, row->method, answer);
+	fixture_check_reply(fixture, row->method, answer);
 	if (row->asked)
-		assert_string_equal(answer_text(answer, "/error"), "");
-	else if (strcmp(answer_text(answer, row->path), row->text) != 0)
+		assert_string_equal(reply_text(answer, "/error"), "");
+	else if (strcmp(reply_text(answer, row->path), row->text) != 0)
 		fail_msg("%s %s: %s is \"%s\", not \"%s\"", row->method, row->parameters, row->path,
-			 answer_text(answer, row->path), row->text);
+			 reply_text(answer, row->path), row->text);
 	json_object_put(answer);
 }
 
@@ -386,7 +386,7 @@ static void commands_reach_the_manager(void **state)
 	close(fd);
 }
 
-static void a_scsi_answer_is_told_whole(void **state)
+static void scsi_reply_has_status_data_and_sense(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -394,14 +394,14 @@ static void a_scsi_answer_is_told_whole(void **state)
 
 	fixture_call(fixture, fd, "ScsiCommand", "{\"map\":\"data\"}");
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/parameters/status"), "24");
-	assert_string_equal(answer_text(answer, "/parameters/data"), "cafe");
-	assert_string_equal(answer_text(answer, "/parameters/sense"), "");
+	assert_string_equal(reply_text(answer, "/parameters/status"), "24");
+	assert_string_equal(reply_text(answer, "/parameters/data"), "cafe");
+	assert_string_equal(reply_text(answer, "/parameters/sense"), "");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void a_policy_and_its_failback_are_two_steps(void **state)
+static void failback_is_set_only_after_policy_succeeds(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -415,7 +415,7 @@ static void a_policy_and_its_failback_are_two_steps(void **state)
 	assert_null(fixture_read(fixture, fd));
 	fake_done(&fixture->manager, NULL);
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/error"), "");
+	assert_string_equal(reply_text(answer, "/error"), "");
 	json_object_put(answer);
 
 	fixture->manager.asked[0] = '\0';
@@ -424,54 +424,54 @@ static void a_policy_and_its_failback_are_two_steps(void **state)
 	fake_done(&fixture->manager, &(struct fault){ .code = -EINVAL, .text = "two primaries" });
 	assert_non_null(strstr(fixture->manager.asked, "policy_set"));
 	answer = fixture_read(fixture, fd);
-	assert_string_equal(answer_text(answer, "/error"), "org.pathd.InvalidValue");
+	assert_string_equal(reply_text(answer, "/error"), "org.pathd.InvalidValue");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void a_fenced_node_is_its_first_problem(void **state)
+static void status_lists_fenced_node_first(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
 	fixture->manager.fenced = 3;
-	answer = fixture_ask(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(answer_text(answer, "/parameters/problems/0/what"), "this node");
-	assert_string_equal(answer_text(answer, "/parameters/problems/0/reason"), "fenced by node 2");
-	assert_string_equal(answer_text(answer, "/parameters/problems/0/since_us"),
+	answer = fixture_request(fixture, fd, "GetStatus", NULL);
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "this node");
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"), "fenced by node 2");
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/since_us"),
 			    "1700000000000000");
-	assert_non_null(strstr(answer_text(answer, "/parameters/problems/0/hint"),
+	assert_non_null(strstr(reply_text(answer, "/parameters/problems/0/hint"),
 			       "all I/O fails on map data and 2 more"));
 	json_object_put(answer);
 	close(fd);
 }
 
-static void a_map_that_ought_to_be_there_fails_the_status(void **state)
+static void missing_map_sets_status_to_failed(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
 	fixture->manager.maps_absent = 1;
-	answer = fixture_ask(fixture, fd, "GetStatus", NULL);
-	assert_string_equal(answer_text(answer, "/parameters/state"), "failed");
-	assert_string_equal(answer_text(answer, "/parameters/counts/maps_absent"), "1");
-	assert_string_equal(answer_text(answer, "/parameters/problems/0/what"), "map mpath7");
-	assert_string_equal(answer_text(answer, "/parameters/problems/0/reason"),
+	answer = fixture_request(fixture, fd, "GetStatus", NULL);
+	assert_string_equal(reply_text(answer, "/parameters/state"), "failed");
+	assert_string_equal(reply_text(answer, "/parameters/counts/maps_absent"), "1");
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "map mpath7");
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"),
 			    "not there: portal 127.0.0.7:3260 refuses the login");
-	assert_string_equal(answer_text(answer, "/parameters/problems/0/since_us"),
+	assert_string_equal(reply_text(answer, "/parameters/problems/0/since_us"),
 			    "1700000000000000");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void status_says_how_a_node_comes_in_that_is_kept_out(void **state)
+static void status_hints_how_to_rejoin_reservation(void **state)
 {
 	static const struct {
 		enum dsm_reservation_state state;
 		const char *hint;
-	} ways[] = {
+	} cases[] = {
 		{ DSM_RESERVATION_STATE_LOST, "`pathctl pr join --all`" },
 		{ DSM_RESERVATION_STATE_SPLIT, "`pathctl pr leave` on all nodes" },
 	};
@@ -479,20 +479,20 @@ static void status_says_how_a_node_comes_in_that_is_kept_out(void **state)
 	const int fd = fixture_connect(fixture);
 
 	fixture->manager.obstacle = "so it is";
-	for (size_t i = 0; i < ARRAY_SIZE(ways); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct json_object *answer;
 
-		fixture->manager.reservation = ways[i].state;
-		answer = fixture_ask(fixture, fd, "GetStatus", NULL);
-		assert_string_equal(answer_text(answer, "/parameters/problems/0/what"), "map data");
-		assert_string_equal(answer_text(answer, "/parameters/problems/0/reason"), "so it is");
-		assert_non_null(strstr(answer_text(answer, "/parameters/problems/0/hint"), ways[i].hint));
+		fixture->manager.reservation = cases[i].state;
+		answer = fixture_request(fixture, fd, "GetStatus", NULL);
+		assert_string_equal(reply_text(answer, "/parameters/problems/0/what"), "map data");
+		assert_string_equal(reply_text(answer, "/parameters/problems/0/reason"), "so it is");
+		assert_non_null(strstr(reply_text(answer, "/parameters/problems/0/hint"), cases[i].hint));
 		json_object_put(answer);
 	}
 	close(fd);
 }
 
-static void who_changes_a_reservation_is_told(void **state)
+static void reservation_change_records_caller(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -506,16 +506,16 @@ static void who_changes_a_reservation_is_told(void **state)
 	close(fd);
 }
 
-static void a_device_has_no_alias(void **state)
+static void kernel_plane_rejects_map_alias(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
 	fixture->manager.kernel_plane = true;
-	answer = fixture_ask(fixture, fd, "SetMapAlias", "{\"map\":\"data\",\"alias\":\"db\"}");
-	assert_string_equal(answer_text(answer, "/error"), "org.pathd.NotSupported");
-	assert_non_null(strstr(answer_text(answer, "/parameters/reason"), "map rename"));
+	answer = fixture_request(fixture, fd, "SetMapAlias", "{\"map\":\"data\",\"alias\":\"db\"}");
+	assert_string_equal(reply_text(answer, "/error"), "org.pathd.NotSupported");
+	assert_non_null(strstr(reply_text(answer, "/parameters/reason"), "map rename"));
 	assert_string_equal(fixture->manager.asked, "");
 	json_object_put(answer);
 	/* An alias that was set under the engine plane can still be removed. */
@@ -548,7 +548,7 @@ static const struct outcome outcomes[] = {
 	{ -EKEYREVOKED, "org.pathd.Failed" },
 };
 
-static void faults_become_errors_with_a_hint(void **state)
+static void errno_maps_to_varlink_error_with_hint(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -557,41 +557,41 @@ static void faults_become_errors_with_a_hint(void **state)
 		struct json_object *answer;
 
 		fixture->manager.refuse = (struct fault){ .code = outcomes[i].code, .text = "it did not work" };
-		answer = fixture_ask(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-		assert_string_equal(answer_text(answer, "/error"), outcomes[i].error);
-		assert_string_equal(answer_text(answer, "/parameters/what"), "iqn.a");
-		assert_string_equal(answer_text(answer, "/parameters/reason"), "it did not work");
-		assert_true(strlen(answer_text(answer, "/parameters/hint")) > 0);
+		answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
+		assert_string_equal(reply_text(answer, "/error"), outcomes[i].error);
+		assert_string_equal(reply_text(answer, "/parameters/what"), "iqn.a");
+		assert_string_equal(reply_text(answer, "/parameters/reason"), "it did not work");
+		assert_true(strlen(reply_text(answer, "/parameters/hint")) > 0);
 		/* Most targets that reject a login do not know the host's initiator name. */
 		if (outcomes[i].code == -EACCES)
-			assert_non_null(strstr(answer_text(answer, "/parameters/hint"), "node show"));
+			assert_non_null(strstr(reply_text(answer, "/parameters/hint"), "node show"));
 		json_object_put(answer);
 		/* An asynchronous failure maps to the same error as an immediate one. */
 		fixture->manager.refuse.code = 0;
 		fixture_call(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
 		fake_done(&fixture->manager, &(struct fault){ .code = outcomes[i].code, .text = "no" });
 		answer = fixture_read(fixture, fd);
-		assert_string_equal(answer_text(answer, "/error"), outcomes[i].error);
+		assert_string_equal(reply_text(answer, "/error"), outcomes[i].error);
 		json_object_put(answer);
 	}
 	close(fd);
 }
 
 /* An error reason may quote text that a target sent. */
-static void what_targets_say_leaves_no_mark_on_a_screen(void **state)
+static void control_characters_in_reason_are_replaced(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
 	fixture->manager.refuse = (struct fault){ .code = -EIO, .text = "it says \x1b[2J\xe2\x80\xae\xc2\x9b\xff \xc3\xa9" };
-	answer = fixture_ask(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-	assert_string_equal(answer_text(answer, "/parameters/reason"), "it says ?[2J?????? \xc3\xa9");
+	answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
+	assert_string_equal(reply_text(answer, "/parameters/reason"), "it says ?[2J?????? \xc3\xa9");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void one_failed_object_does_not_hide_the_others(void **state)
+static void partial_failure_returns_all_results(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct fault refused = { .code = -ECONNREFUSED, .text = "cannot connect" };
@@ -608,19 +608,19 @@ static void one_failed_object_does_not_hide_the_others(void **state)
 	fixture->manager.reply.part(fixture->manager.reply.owner, &there);
 	fake_done(&fixture->manager, &refused);
 	answer = fixture_read(fixture, fd);
-	fixture_fits(fixture, "Login", answer);
-	assert_string_equal(answer_text(answer, "/parameters/results/2/session"), "7");
-	assert_string_equal(answer_text(answer, "/parameters/results/2/unchanged"), "true");
-	assert_string_equal(answer_text(answer, "/parameters/results/0/ok"), "true");
-	assert_string_equal(answer_text(answer, "/parameters/results/0/detail"), "session 0");
-	assert_string_equal(answer_text(answer, "/parameters/results/1/ok"), "false");
-	assert_string_equal(answer_text(answer, "/parameters/results/1/fault/code"), "111");
-	assert_string_equal(answer_text(answer, "/parameters/fault/reason"), "cannot connect");
+	fixture_check_reply(fixture, "Login", answer);
+	assert_string_equal(reply_text(answer, "/parameters/results/2/session"), "7");
+	assert_string_equal(reply_text(answer, "/parameters/results/2/unchanged"), "true");
+	assert_string_equal(reply_text(answer, "/parameters/results/0/ok"), "true");
+	assert_string_equal(reply_text(answer, "/parameters/results/0/detail"), "session 0");
+	assert_string_equal(reply_text(answer, "/parameters/results/1/ok"), "false");
+	assert_string_equal(reply_text(answer, "/parameters/results/1/fault/code"), "111");
+	assert_string_equal(reply_text(answer, "/parameters/fault/reason"), "cannot connect");
 	json_object_put(answer);
 	close(fd);
 }
 
-static void each_cause_has_an_error_and_a_remedy(void **state)
+static void each_cause_has_an_error_and_a_hint(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -634,17 +634,17 @@ static void each_cause_has_an_error_and_a_remedy(void **state)
 			.text = "no",
 			.cause = (int)row->cause,
 		};
-		answer = fixture_ask(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
-		fixture_fits(fixture, "RemoveTarget", answer);
-		assert_string_equal(answer_text(answer, "/parameters/cause"), row->name);
-		assert_string_equal(answer_text(answer, "/parameters/hint"), row->remedy);
+		answer = fixture_request(fixture, fd, "RemoveTarget", "{\"target\":\"iqn.a\"}");
+		fixture_check_reply(fixture, "RemoveTarget", answer);
+		assert_string_equal(reply_text(answer, "/parameters/cause"), row->name);
+		assert_string_equal(reply_text(answer, "/parameters/hint"), row->remedy);
 		json_object_put(answer);
 	}
 	close(fd);
 }
 
 /* Programs use the error code to determine the result for each map. */
-static void a_reservation_that_failed_has_its_code(void **state)
+static void reservation_failure_has_errno_per_map(void **state)
 {
 	struct fixture *fixture = *state;
 	const struct fault fenced = { .code = -EKEYREVOKED, .text = "this node is fenced" };
@@ -656,58 +656,58 @@ static void a_reservation_that_failed_has_its_code(void **state)
 	fake_part(&fixture->manager, "fresh", NULL, &fenced);
 	fake_done(&fixture->manager, &fenced);
 	answer = fixture_read(fixture, fd);
-	fixture_fits(fixture, "ChangeReservation", answer);
-	assert_string_equal(answer_text(answer, "/parameters/results/0/ok"), "true");
-	assert_string_equal(answer_text(answer, "/parameters/results/1/fault/code"), "128");
-	assert_non_null(strstr(answer_text(answer, "/parameters/results/1/fault/hint"), "unfence"));
+	fixture_check_reply(fixture, "ChangeReservation", answer);
+	assert_string_equal(reply_text(answer, "/parameters/results/0/ok"), "true");
+	assert_string_equal(reply_text(answer, "/parameters/results/1/fault/code"), "128");
+	assert_non_null(strstr(reply_text(answer, "/parameters/results/1/fault/hint"), "unfence"));
 	json_object_put(answer);
 	close(fd);
 }
 
-static void without_ids_nobody_is_a_peer(void **state)
+static void fence_and_preempt_fail_without_cluster_id(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 	struct json_object *answer;
 
 	fixture->manager.ids = (struct manager_node_ids){ .node_id = 1 };
-	answer = fixture_ask(fixture, fd, "GetNode", NULL);
-	assert_string_equal(answer_text(answer, "/parameters/cluster_id"), "");
-	assert_string_equal(answer_text(answer, "/parameters/key"), "");
+	answer = fixture_request(fixture, fd, "GetNode", NULL);
+	assert_string_equal(reply_text(answer, "/parameters/cluster_id"), "");
+	assert_string_equal(reply_text(answer, "/parameters/key"), "");
 	json_object_put(answer);
-	answer = fixture_ask(fixture, fd, "ChangeReservation", "{\"action\":\"fence\",\"node\":2}");
-	assert_string_equal(answer_text(answer, "/parameters/reason"),
+	answer = fixture_request(fixture, fd, "ChangeReservation", "{\"action\":\"fence\",\"node\":2}");
+	assert_string_equal(reply_text(answer, "/parameters/reason"),
 			    "has no key: the cluster id is not set");
 	json_object_put(answer);
-	answer = fixture_ask(fixture, fd, "ChangeReservation",
+	answer = fixture_request(fixture, fd, "ChangeReservation",
 			     "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");
-	assert_string_equal(answer_text(answer, "/error"), "org.pathd.Busy");
+	assert_string_equal(reply_text(answer, "/error"), "org.pathd.Busy");
 	json_object_put(answer);
 	assert_string_equal(fixture->manager.asked, "");
 	close(fd);
 }
 
-#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, fixture_begin, fixture_end)
+#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		WITH_SERVER(every_method_described_is_there_and_marked_alike),
-		WITH_SERVER(questions_are_answered),
+		WITH_SERVER(method_table_matches_interface),
+		WITH_SERVER(queries_return_expected_values),
 		WITH_SERVER(commands_reach_the_manager),
-		WITH_SERVER(a_scsi_answer_is_told_whole),
-		WITH_SERVER(a_policy_and_its_failback_are_two_steps),
-		WITH_SERVER(a_fenced_node_is_its_first_problem),
-		WITH_SERVER(a_map_that_ought_to_be_there_fails_the_status),
-		WITH_SERVER(status_says_how_a_node_comes_in_that_is_kept_out),
-		WITH_SERVER(who_changes_a_reservation_is_told),
-		WITH_SERVER(a_device_has_no_alias),
-		WITH_SERVER(faults_become_errors_with_a_hint),
-		WITH_SERVER(what_targets_say_leaves_no_mark_on_a_screen),
-		WITH_SERVER(one_failed_object_does_not_hide_the_others),
-		WITH_SERVER(each_cause_has_an_error_and_a_remedy),
-		WITH_SERVER(a_reservation_that_failed_has_its_code),
-		WITH_SERVER(without_ids_nobody_is_a_peer),
+		WITH_SERVER(scsi_reply_has_status_data_and_sense),
+		WITH_SERVER(failback_is_set_only_after_policy_succeeds),
+		WITH_SERVER(status_lists_fenced_node_first),
+		WITH_SERVER(missing_map_sets_status_to_failed),
+		WITH_SERVER(status_hints_how_to_rejoin_reservation),
+		WITH_SERVER(reservation_change_records_caller),
+		WITH_SERVER(kernel_plane_rejects_map_alias),
+		WITH_SERVER(errno_maps_to_varlink_error_with_hint),
+		WITH_SERVER(control_characters_in_reason_are_replaced),
+		WITH_SERVER(partial_failure_returns_all_results),
+		WITH_SERVER(each_cause_has_an_error_and_a_hint),
+		WITH_SERVER(reservation_failure_has_errno_per_map),
+		WITH_SERVER(fence_and_preempt_fail_without_cluster_id),
 	};
 
 	return cmocka_run_group_tests_name("control methods", tests, NULL, NULL);

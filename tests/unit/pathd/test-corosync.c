@@ -26,7 +26,7 @@
 
 struct row {
 	const char *name;
-	struct corosync_facts facts;
+	struct corosync_values facts;
 	int code;
 	uint64_t cluster_id;
 	uint16_t node_id;
@@ -67,35 +67,35 @@ static const char configuration[] =
 	"nodelist {\n node {\n  ring0_addr: 127.0.0.1\n  nodeid: 12\n }\n}\n"
 	"logging {\n to_syslog: no\n to_stderr: yes\n}\n";
 
-static pid_t start_corosync(const char *folder, const char *path)
+static pid_t start_corosync(const char *dir, const char *path)
 {
 	FILE *file = fopen(path, "w");
 	pid_t pid;
 
 	assert_non_null(file);
-	fprintf(file, configuration, folder);
+	fprintf(file, configuration, dir);
 	fclose(file);
 	pid = fork();
 	if (pid == 0) {
-		const int nowhere = open("/dev/null", O_RDWR);
+		const int null_fd = open("/dev/null", O_RDWR);
 
-		dup2(nowhere, STDOUT_FILENO);
-		dup2(nowhere, STDERR_FILENO);
+		dup2(null_fd, STDOUT_FILENO);
+		dup2(null_fd, STDERR_FILENO);
 		execlp("corosync", "corosync", "-f", "-c", path, NULL);
 		_exit(127);
 	}
 	return pid;
 }
 
-static void a_running_corosync_is_asked(void **state)
+static void ids_are_read_from_running_corosync(void **state)
 {
-	char folder[] = "/tmp/pathd-test-XXXXXX";
+	char dir[] = "/tmp/pathd-test-XXXXXX";
 	char path[64];
 	uint64_t cluster_id = 0;
 	uint16_t node_id = 0;
 	struct fault fault = { 0 };
 	int result = corosync_read_ids(&cluster_id, &node_id, &fault);
-	bool ended = false;
+	bool exited = false;
 	int status = 0;
 	pid_t pid;
 
@@ -104,21 +104,21 @@ static void a_running_corosync_is_asked(void **state)
 	 */
 	if (result != -EAGAIN)
 		skip();
-	assert_non_null(mkdtemp(folder));
-	snprintf(path, sizeof(path), "%s/corosync.conf", folder);
-	pid = start_corosync(folder, path);
-	for (int tries = 0; result == -EAGAIN && !ended && tries < 300; tries++) {
+	assert_non_null(mkdtemp(dir));
+	snprintf(path, sizeof(path), "%s/corosync.conf", dir);
+	pid = start_corosync(dir, path);
+	for (int tries = 0; result == -EAGAIN && !exited && tries < 300; tries++) {
 		usleep(100000);
-		ended = waitpid(pid, &status, WNOHANG) == pid;
+		exited = waitpid(pid, &status, WNOHANG) == pid;
 		result = corosync_read_ids(&cluster_id, &node_id, &fault);
 	}
-	if (!ended) {
+	if (!exited) {
 		kill(pid, SIGTERM);
 		waitpid(pid, NULL, 0);
 	}
-	snprintf(path, sizeof(path), "rm -r %s", folder);
+	snprintf(path, sizeof(path), "rm -r %s", dir);
 	assert_int_equal(system(path), 0);
-	if (ended && WIFEXITED(status) && WEXITSTATUS(status) == 127)
+	if (exited && WIFEXITED(status) && WEXITSTATUS(status) == 127)
 		skip();
 	assert_int_equal(result, 0);
 	assert_int_equal(node_id, 12);
@@ -129,7 +129,7 @@ static void a_running_corosync_is_asked(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		cmocka_unit_test(a_running_corosync_is_asked),
+		cmocka_unit_test(ids_are_read_from_running_corosync),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -159,7 +159,7 @@ static void test_wwids(void **state)
 	assert_false(disk_wwid_format("3123456789012", text, sizeof(text)));
 }
 
-static void test_worldwide(void **state)
+static void test_wwid_is_globally_unique(void **state)
 {
 	assert_true(disk_wwid_is_worldwide("naa.6001405aaaa0001000000000000000000"));
 	assert_true(disk_wwid_is_worldwide("naa.5000c500a1b2c3d4"));
@@ -181,7 +181,7 @@ int main(void)
 		{ .name = "words of states", .test_func = test_states },
 		{ .name = "words of unit attentions", .test_func = test_attentions },
 		{ .name = "identities", .test_func = test_wwids },
-		{ .name = "identities that no other unit has", .test_func = test_worldwide },
+		{ .name = "identities that no other unit has", .test_func = test_wwid_is_globally_unique },
 	};
 	size_t count = 5;
 

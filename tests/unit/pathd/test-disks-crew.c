@@ -16,34 +16,34 @@
 #include "base/fault.h"
 #include "kernel/scsi/crew.h"
 
-#define PATIENCE_US 20000000
+#define TIMEOUT_US 20000000
 
 struct rig {
 	struct sd_event *event;
-	struct crew *crew;
-	struct crew_lane lanes[64];
+	struct worker_pool *worker_pool;
+	struct worker_queue lanes[64];
 	sem_t gate; /* stuck jobs wait on this */
 	unsigned int order[128];
 	unsigned int done, ended;
-	unsigned int running, most; /* protected by the lock */
+	unsigned int running, max_running; /* protected by the lock */
 	pthread_mutex_t lock;
 };
 
 struct job {
-	struct crew_job job;
+	struct worker_job job;
 	struct rig *rig;
 	unsigned int number;
 	bool stuck;
 };
 
-static void run(struct crew_job *crew_job)
+static void run(struct worker_job *worker_job)
 {
-	struct job *job = container_of(crew_job, struct job, job);
+	struct job *job = container_of(worker_job, struct job, job);
 	struct rig *rig = job->rig;
 
 	pthread_mutex_lock(&rig->lock);
 	rig->running++;
-	rig->most = MAX_OF(rig->most, rig->running);
+	rig->max_running = MAX_OF(rig->max_running, rig->running);
 	pthread_mutex_unlock(&rig->lock);
 	if (job->stuck)
 		sem_wait(&rig->gate);
@@ -54,9 +54,9 @@ static void run(struct crew_job *crew_job)
 	pthread_mutex_unlock(&rig->lock);
 }
 
-static void done(struct crew_job *crew_job, bool ended)
+static void done(struct worker_job *worker_job, bool ended)
 {
-	struct job *job = container_of(crew_job, struct job, job);
+	struct job *job = container_of(worker_job, struct job, job);
 
 	if (!ended)
 		job->rig->order[job->rig->done] = job->number;
@@ -72,13 +72,13 @@ static void submit(struct rig *rig, unsigned int lane, unsigned int number, bool
 	assert_non_null(job);
 	*job = (struct job){ .job = { .run = run, .done = done }, .rig = rig, .number = number,
 			     .stuck = stuck };
-	crew_submit(rig->crew, &rig->lanes[lane], &job->job);
+	worker_pool_submit(rig->worker_pool, &rig->lanes[lane], &job->job);
 }
 
 static void await(struct rig *rig, unsigned int count)
 {
 	while (rig->done < count)
-		assert_true(sd_event_run(rig->event, PATIENCE_US) > 0);
+		assert_true(sd_event_run(rig->event, TIMEOUT_US) > 0);
 	assert_int_equal(rig->done, count);
 }
 
@@ -89,11 +89,11 @@ static int set_up(void **state)
 
 	assert_non_null(rig);
 	for (size_t i = 0; i < ARRAY_SIZE(rig->lanes); i++)
-		crew_lane_init(&rig->lanes[i]);
+		worker_queue_init(&rig->lanes[i]);
 	sem_init(&rig->gate, 0, 0);
 	pthread_mutex_init(&rig->lock, NULL);
 	assert_true(sd_event_new(&rig->event) >= 0);
-	assert_int_equal(crew_new(rig->event, 40, &rig->crew, &fault), 0);
+	assert_int_equal(worker_pool_new(rig->event, 40, &rig->worker_pool, &fault), 0);
 	*state = rig;
 	return 0;
 }
@@ -102,7 +102,7 @@ static int tear_down(void **state)
 {
 	struct rig *rig = *state;
 
-	crew_free(rig->crew, 10000);
+	worker_pool_free(rig->worker_pool, 10000);
 	sd_event_unref(rig->event);
 	sem_destroy(&rig->gate);
 	pthread_mutex_destroy(&rig->lock);
@@ -110,7 +110,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-static void test_order(void **state)
+static void jobs_of_one_queue_run_serially_in_order(void **state)
 {
 	struct rig *rig = *state;
 
@@ -119,11 +119,11 @@ static void test_order(void **state)
 	await(rig, 20);
 	for (unsigned int i = 0; i < 20; i++)
 		assert_int_equal(rig->order[i], i);
-	assert_int_equal(rig->most, 1);
-	assert_true(crew_lane_idle(rig->crew, &rig->lanes[0]));
+	assert_int_equal(rig->max_running, 1);
+	assert_true(worker_queue_is_idle(rig->worker_pool, &rig->lanes[0]));
 }
 
-static void test_stuck_lane(void **state)
+static void stuck_queue_does_not_block_other_queues(void **state)
 {
 	struct rig *rig = *state;
 
@@ -136,27 +136,27 @@ static void test_stuck_lane(void **state)
 	await(rig, 32);
 	for (unsigned int i = 0; i < 32; i++)
 		assert_true(rig->order[i] >= 32);
-	assert_false(crew_lane_idle(rig->crew, &rig->lanes[0]));
+	assert_false(worker_queue_is_idle(rig->worker_pool, &rig->lanes[0]));
 	for (unsigned int i = 0; i < 32; i++)
 		sem_post(&rig->gate);
 	while (rig->done < 96)
-		assert_true(sd_event_run(rig->event, PATIENCE_US) > 0);
-	assert_true(rig->most <= 40);
+		assert_true(sd_event_run(rig->event, TIMEOUT_US) > 0);
+	assert_true(rig->max_running <= 40);
 }
 
-static void test_end(void **state)
+static void free_cancels_all_pending_jobs(void **state)
 {
 	struct rig *rig = *state;
 
 	submit(rig, 0, 0, true);
-	while (rig->most == 0)
+	while (rig->max_running == 0)
 		nanosleep(&(struct timespec){ .tv_nsec = 1000000 }, NULL);
 	for (unsigned int i = 0; i < 3; i++)
 		submit(rig, 0, i, false);
 	sem_post(&rig->gate);
-	crew_free(rig->crew, 10000);
-	rig->crew = NULL;
-	/* All four jobs were reported as ended by crew_free(); none completed normally. */
+	worker_pool_free(rig->worker_pool, 10000);
+	rig->worker_pool = NULL;
+	/* All four jobs were reported as ended by worker_pool_free(); none completed normally. */
 	assert_int_equal(rig->done, 0);
 	assert_int_equal(rig->ended, 4);
 }
@@ -164,9 +164,9 @@ static void test_end(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		{ "a lane runs its jobs one at a time, in order", test_order, set_up, tear_down, NULL },
-		{ "a lane that is stuck holds no other", test_stuck_lane, set_up, tear_down, NULL },
-		{ "the end", test_end, set_up, tear_down, NULL },
+		{ "a lane runs its jobs one at a time, in order", jobs_of_one_queue_run_serially_in_order, set_up, tear_down, NULL },
+		{ "a lane that is stuck holds no other", stuck_queue_does_not_block_other_queues, set_up, tear_down, NULL },
+		{ "the end", free_cancels_all_pending_jobs, set_up, tear_down, NULL },
 	};
 
 	return cmocka_run_group_tests_name("disks: crew", tests, NULL, NULL);

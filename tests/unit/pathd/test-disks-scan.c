@@ -15,7 +15,7 @@
 #include "kernel/disks.h"
 #include "kernel/scsi/disks-private.h"
 
-#define PATIENCE_US 20000000
+#define TIMEOUT_US 20000000
 #define TIMEOUT_MS 1500
 #define GRACE_MS 200 /* as in kernel/scsi/calls.c */
 #define FIRST_SCAN_US 500000
@@ -24,46 +24,46 @@ static const struct disk_port address = { .host = INT32_MAX };
 static sd_event *event;
 static sem_t gate;
 
-struct asked {
+struct pending_command {
 	struct plane_command command;
-	uint64_t answered_us;
+	uint64_t completed_us;
 };
 
-static void wait_at_gate(struct crew_job *job)
+static void wait_at_gate(struct worker_job *job)
 {
 	sem_wait(&gate);
 }
 
-static void on_passed(struct crew_job *job, bool ended)
+static void on_job_done(struct worker_job *job, bool ended)
 {
 }
 
-static void on_answer(struct plane_command *command, const struct plane_result *result)
+static void on_command_done(struct plane_command *command, const struct plane_result *result)
 {
 	assert_int_equal(result->outcome, PLANE_OUTCOME_NOT_SENT);
-	sd_event_now(event, CLOCK_MONOTONIC, &container_of(command, struct asked, command)->answered_us);
+	sd_event_now(event, CLOCK_MONOTONIC, &container_of(command, struct pending_command, command)->completed_us);
 }
 
 /* Submits a command whose scan cannot complete until the test posts the gate semaphore. */
-static void ask(struct disks *disks, struct crew_job *job, struct asked *asked, uint64_t lun)
+static void submit_command(struct disks *disks, struct worker_job *job, struct pending_command *pending_command, uint64_t lun)
 {
-	*job = (struct crew_job){ .run = wait_at_gate, .done = on_passed };
-	crew_submit(disks->crew, &disk_table_find_port(&disks->table, &address)->work, job);
-	asked->command = (struct plane_command){ .lun = lun << 48, .timeout_ms = TIMEOUT_MS, .done = on_answer };
-	disks_execute(disks, &address, &asked->command);
+	*job = (struct worker_job){ .run = wait_at_gate, .done = on_job_done };
+	worker_pool_submit(disks->worker_pool, &disk_table_find_port(&disks->table, &address)->work, job);
+	pending_command->command = (struct plane_command){ .lun = lun << 48, .timeout_ms = TIMEOUT_MS, .done = on_command_done };
+	disks_execute(disks, &address, &pending_command->command);
 }
 
-static void await_answer(const struct asked *asked)
+static void await_completion(const struct pending_command *pending_command)
 {
-	while (asked->answered_us == 0)
-		assert_true(sd_event_run(event, PATIENCE_US) > 0);
+	while (pending_command->completed_us == 0)
+		assert_true(sd_event_run(event, TIMEOUT_US) > 0);
 }
 
-static void the_wait_for_scans_of_others_does_not_count(void **state)
+static void timeout_excludes_wait_for_earlier_scans(void **state)
 {
 	struct disks disks = { 0 };
-	struct asked first = { 0 }, second = { 0 };
-	struct crew_job jobs[2];
+	struct pending_command first = { 0 }, second = { 0 };
+	struct worker_job jobs[2];
 	struct port *port;
 	struct fault fault;
 	uint64_t begun_us;
@@ -73,24 +73,24 @@ static void the_wait_for_scans_of_others_does_not_count(void **state)
 	disks.event = event;
 	list_init(&disks.table.ports);
 	assert_int_equal(disk_table_open(&disks.table), 0);
-	assert_int_equal(crew_new(event, 2, &disks.crew, &fault), 0);
+	assert_int_equal(worker_pool_new(event, 2, &disks.worker_pool, &fault), 0);
 	port = disk_table_port(&disks.table, &address);
-	port->ours = true;
+	port->managed = true;
 
 	sd_event_now(event, CLOCK_MONOTONIC, &begun_us);
-	ask(&disks, &jobs[0], &first, 1);
-	ask(&disks, &jobs[1], &second, 2);
+	submit_command(&disks, &jobs[0], &first, 1);
+	submit_command(&disks, &jobs[1], &second, 2);
 	usleep(FIRST_SCAN_US);
 	sem_post(&gate);
-	await_answer(&first);
-	await_answer(&second); /* times out because its scan hangs */
-	assert_int_equal(first.answered_us - begun_us, FIRST_SCAN_US);
-	assert_int_equal(second.answered_us - first.answered_us, (TIMEOUT_MS + GRACE_MS) * 1000);
+	await_completion(&first);
+	await_completion(&second); /* times out because its scan hangs */
+	assert_int_equal(first.completed_us - begun_us, FIRST_SCAN_US);
+	assert_int_equal(second.completed_us - first.completed_us, (TIMEOUT_MS + GRACE_MS) * 1000);
 
 	sem_post(&gate);
 	while (!list_empty(&port->scans))
-		assert_true(sd_event_run(event, PATIENCE_US) > 0);
-	crew_free(disks.crew, PATIENCE_US / 1000);
+		assert_true(sd_event_run(event, TIMEOUT_US) > 0);
+	worker_pool_free(disks.worker_pool, TIMEOUT_US / 1000);
 	disk_table_remove_port(port);
 	disk_table_close(&disks.table);
 	sd_event_unref(event);
@@ -99,7 +99,7 @@ static void the_wait_for_scans_of_others_does_not_count(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_wait_for_scans_of_others_does_not_count),
+		cmocka_unit_test(timeout_excludes_wait_for_earlier_scans),
 	};
 
 	return cmocka_run_group_tests_name("scans for disks", tests, NULL, NULL);

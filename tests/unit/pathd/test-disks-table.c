@@ -31,22 +31,22 @@ static void fill(struct disk_table *table)
 		assert_non_null(port);
 		assert_ptr_equal(disk_table_port(table, &port->address), port);
 		for (uint64_t lun = 0; lun < LUNS; lun++) {
-			struct unit *unit = disk_table_add(table, port, lun << 48);
+			struct sdev *sdev = disk_table_add(table, port, lun << 48);
 
-			assert_non_null(unit);
-			disk_table_set_device(table, unit, device_of(host, lun));
+			assert_non_null(sdev);
+			disk_table_set_device(table, sdev, device_of(host, lun));
 		}
 	}
 }
 
-static void empty(struct disk_table *table)
+static void clear_table(struct disk_table *table)
 {
 	while (!list_empty(&table->ports)) {
 		struct port *port = list_first(&table->ports, struct port, node);
 
-		while (!list_empty(&port->units))
-			disk_table_remove(table, list_first(&port->units, struct unit, node));
-		assert_int_equal(port->unit_count, 0);
+		while (!list_empty(&port->sdevs))
+			disk_table_remove(table, list_first(&port->sdevs, struct sdev, node));
+		assert_int_equal(port->sdev_count, 0);
 		disk_table_remove_port(port);
 	}
 	assert_int_equal(table->count, 0);
@@ -63,24 +63,24 @@ static void test_find(void **state)
 	for (uint32_t host = 0; host < HOSTS; host++)
 		for (uint64_t lun = 0; lun < LUNS; lun++) {
 			const struct disk_address address = address_of(host, lun);
-			struct unit *unit = disk_table_find(&table, &address);
+			struct sdev *sdev = disk_table_find(&table, &address);
 
-			assert_non_null(unit);
-			assert_int_equal(unit->disk.port.host, host);
-			assert_true(unit->disk.lun == lun << 48);
-			assert_ptr_equal(disk_table_find_device(&table, device_of(host, lun)), unit);
+			assert_non_null(sdev);
+			assert_int_equal(sdev->disk.port.host, host);
+			assert_true(sdev->disk.lun == lun << 48);
+			assert_ptr_equal(disk_table_find_device(&table, device_of(host, lun)), sdev);
 		}
 	assert_null(disk_table_find(&table, &(struct disk_address){ .port = { .host = HOSTS } }));
 	assert_null(disk_table_find_device(&table, 0));
-	empty(&table);
+	clear_table(&table);
 }
 
 /* The kernel reuses the device number of a removed disk. */
-static void test_device_moves(void **state)
+static void reused_device_number_finds_new_disk(void **state)
 {
 	struct disk_table table;
 	struct port *port;
-	struct unit *first, *second;
+	struct sdev *first, *second;
 	const dev_t device = makedev(8, 16);
 
 	assert_int_equal(disk_table_open(&table), 0);
@@ -94,11 +94,11 @@ static void test_device_moves(void **state)
 	assert_ptr_equal(disk_table_find_device(&table, device), second);
 	disk_table_remove(&table, first);
 	assert_ptr_equal(disk_table_find_device(&table, device), second);
-	empty(&table);
+	clear_table(&table);
 }
 
 /* Hash chains must stay short, so that the total cost is linear for thousands of disks. */
-static void test_chains(void **state)
+static void hash_chains_stay_short(void **state)
 {
 	struct disk_table table;
 	size_t longest = 0;
@@ -106,24 +106,24 @@ static void test_chains(void **state)
 	assert_int_equal(disk_table_open(&table), 0);
 	fill(&table);
 	for (size_t i = 0; i < table.buckets; i++) {
-		const struct unit *unit;
+		const struct sdev *sdev;
 		size_t length = 0;
 
-		list_for_each(unit, &table.addresses[i], in_address)
+		list_for_each(sdev, &table.addresses[i], in_address)
 			length++;
 		longest = MAX_OF(longest, length);
 	}
 	assert_true(table.buckets >= HOSTS * LUNS);
 	assert_true(longest <= 16);
-	empty(&table);
+	clear_table(&table);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		{ "thousands are found by address and by device", test_find, NULL, NULL, NULL },
-		{ "a device number that is given again", test_device_moves, NULL, NULL, NULL },
-		{ "chains stay short", test_chains, NULL, NULL, NULL },
+		{ "a device number that is given again", reused_device_number_finds_new_disk, NULL, NULL, NULL },
+		{ "chains stay short", hash_chains_stay_short, NULL, NULL, NULL },
 	};
 
 	return cmocka_run_group_tests_name("disks: table", tests, NULL, NULL);

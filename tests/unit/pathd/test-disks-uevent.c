@@ -43,7 +43,7 @@ static const struct row rows[] = {
 	  UEVENT_OTHER, UEVENT_DISK, "", false, 8, 16 },
 	{ "a target is none of ours",
 	  "add@/devices/platform/host2/session1/target2:0:0|SUBSYSTEM=scsi|DEVTYPE=scsi_target", 0,
-	  UEVENT_ADD, UEVENT_NOT_OURS, "", false, 0, 0 },
+	  UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 0, 0 },
 	{ "a host goes", "remove@/devices/platform/host2/scsi_host/host2|SUBSYSTEM=scsi_host", 0,
 	  UEVENT_REMOVE, UEVENT_SCSI_HOST, "", false, 0, 0 },
 	{ "an sg node",
@@ -54,17 +54,17 @@ static const struct row rows[] = {
 	  UEVENT_ADD, UEVENT_DISK, "", false, 8, 16 },
 	{ "a partition is none of ours",
 	  "add@" PATH "/block/sdb/sdb1|MAJOR=8|MINOR=17|DEVTYPE=partition|SUBSYSTEM=block", 0,
-	  UEVENT_ADD, UEVENT_NOT_OURS, "", false, 8, 17 },
+	  UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 8, 17 },
 	{ "an action of no interest", "bind@" PATH "|SUBSYSTEM=scsi|DEVTYPE=scsi_device", 0,
 	  UEVENT_OTHER, UEVENT_SCSI_DEVICE, "", false, 0, 0 },
 	{ "an action that only begins like one", "addition@" PATH "|SUBSYSTEM=scsi", 0, UEVENT_OTHER,
-	  UEVENT_NOT_OURS, "", false, 0, 0 },
-	{ "no properties", "add@" PATH, 0, UEVENT_ADD, UEVENT_NOT_OURS, "", false, 0, 0 },
+	  UEVENT_IRRELEVANT, "", false, 0, 0 },
+	{ "no properties", "add@" PATH, 0, UEVENT_ADD, UEVENT_IRRELEVANT, "", false, 0, 0 },
 	{ "a message of udev itself", "libudev|whatever@/x", -EBADMSG, 0, 0, "", false, 0, 0 },
 	{ "a path that is none", "add@devices", -EBADMSG, 0, 0, "", false, 0, 0 },
 };
 
-static size_t make(const char *text, char *out)
+static size_t build_message(const char *text, char *out)
 {
 	const size_t length = strlen(text) + 1;
 
@@ -79,7 +79,7 @@ static void check_row(void **state)
 {
 	const struct row *row = *state;
 	char bytes[512];
-	const size_t length = make(row->text, bytes);
+	const size_t length = build_message(row->text, bytes);
 	struct uevent uevent = { 0 };
 
 	assert_int_equal(uevent_decode(bytes, length, &uevent), row->result);
@@ -94,12 +94,12 @@ static void check_row(void **state)
 }
 
 /* Decoding a truncated message must not read beyond its end. The sanitizer checks this. */
-static void test_cut_short(void **state)
+static void truncated_uevent_is_decoded_in_bounds(void **state)
 {
 	char whole[512];
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		const size_t length = make(rows[i].text, whole);
+		const size_t length = build_message(rows[i].text, whole);
 
 		for (size_t cut = 0; cut < length; cut++) {
 			char *bytes = malloc(cut + 1);
@@ -121,7 +121,7 @@ static void test_cut_short(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
-		{ .name = "messages that are cut short", .test_func = test_cut_short },
+		{ .name = "messages that are cut short", .test_func = truncated_uevent_is_decoded_in_bounds },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -16,7 +16,7 @@
 #define DEVICE 1
 
 static struct disks disks;
-static struct unit *sdev;
+static struct sdev *sdev;
 static struct {
 	uint64_t now_ms;
 	unsigned int reads, writes, probes;
@@ -48,7 +48,7 @@ bool sysfs_read_attribute(const struct disk_address *address, const char *file, 
 	return host.exists;
 }
 
-void held_probe(struct disks *all, struct unit *probed)
+void held_probe(struct disks *all, struct sdev *probed)
 {
 	host.probes++;
 }

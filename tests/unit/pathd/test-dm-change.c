@@ -112,7 +112,7 @@ static struct dm_table *read_table(const char *text)
 	return table;
 }
 
-static void tell(const struct dm_change *change, char *text)
+static void format_messages(const struct dm_change *change, char *text)
 {
 	static const char *const words[] = {
 		[DM_MESSAGE_REINSTATE] = "reinstate", [DM_MESSAGE_FAIL] = "fail",
@@ -143,30 +143,30 @@ static void check_row(void **state)
 
 	dm_change_find(want, have, &change);
 	assert_string_equal(loads[change.load], row->load);
-	tell(&change, text);
+	format_messages(&change, text);
 	assert_string_equal(text, row->messages);
 	if (change.load != DM_LOAD_NONE)
 		return;
 	/* After the messages are applied, no difference remains. */
 	for (size_t i = 0; i < change.message_count; i++)
-		dm_change_note(have, &change.messages[i]);
+		dm_table_apply_message(have, &change.messages[i]);
 	dm_change_find(want, have, &change);
 	assert_int_equal(change.load, DM_LOAD_NONE);
 	assert_int_equal(change.message_count, 0);
 }
 
-static void after_a_load_the_dead_are_failed(void **state)
+static void unusable_paths_are_failed_after_load(void **state)
 {
 	cleanup(freep) struct dm_table *want = read_table("q[axb][cx]");
 	struct dm_change change;
 	char text[256] = "";
 
 	dm_change_after_load(want, &change);
-	tell(&change, text);
+	format_messages(&change, text);
 	assert_string_equal(text, "fail 8:16, fail 8:48");
 }
 
-static void messages_are_the_kernels_words(void **state)
+static void messages_use_dm_multipath_syntax(void **state)
 {
 	const struct {
 		struct dm_message message;
@@ -191,9 +191,9 @@ int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
 		{ .name = "after a load the dead are failed",
-		  .test_func = after_a_load_the_dead_are_failed },
+		  .test_func = unusable_paths_are_failed_after_load },
 		{ .name = "messages are the kernel's words",
-		  .test_func = messages_are_the_kernels_words },
+		  .test_func = messages_use_dm_multipath_syntax },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)

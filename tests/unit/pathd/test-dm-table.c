@@ -143,7 +143,7 @@ struct parse_row {
 	const char *name;
 	const char *text;
 	int result;
-	const char *again; /* as pathd formats it; NULL: the table is not plain */
+	const char *formatted; /* as pathd formats it; NULL: the table is not plain */
 };
 
 static const struct parse_row parses[] = {
@@ -201,14 +201,14 @@ static void check_parse(void **state)
 	assert_int_equal(table != NULL, row->result == 0);
 	if (row->result < 0)
 		return;
-	assert_int_equal(table->plain, row->again != NULL);
-	if (!row->again)
+	assert_int_equal(table->plain, row->formatted != NULL);
+	if (!row->formatted)
 		return;
 	dm_table_format(table, text);
-	assert_string_equal(text, row->again);
+	assert_string_equal(text, row->formatted);
 }
 
-static void too_many_paths_are_told(void **state)
+static void too_many_paths_return_e2big(void **state)
 {
 	char text[DM_TABLE_TEXT_MAX] = "0 0 1 1 round-robin 0 65 1";
 	cleanup(freep) struct dm_table *table = NULL;
@@ -297,7 +297,7 @@ int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(builds) + ARRAY_SIZE(parses) + ARRAY_SIZE(statuses) + 2] = {
 		{ .name = "the largest table fits", .test_func = the_largest_table_fits },
-		{ .name = "too many paths are told", .test_func = too_many_paths_are_told },
+		{ .name = "too many paths are told", .test_func = too_many_paths_return_e2big },
 	};
 	size_t count = 2;
 

@@ -42,7 +42,7 @@ static int remove_root(void **state)
 	return system(command);
 }
 
-static void make_folders(const char *root, const char *name)
+static void make_parent_dirs(const char *root, const char *name)
 {
 	char path[512];
 
@@ -57,7 +57,7 @@ static void put(const char *root, const char *name, const char *text)
 	char path[512];
 	FILE *file;
 
-	make_folders(root, name);
+	make_parent_dirs(root, name);
 	snprintf(path, sizeof(path), "%s/%s", root, name);
 	if (name[strlen(name) - 1] == '/')
 		return;
@@ -71,7 +71,7 @@ static void put_link(const char *root, const char *name, const char *target)
 {
 	char path[512];
 
-	make_folders(root, name);
+	make_parent_dirs(root, name);
 	snprintf(path, sizeof(path), "%s/%s", root, name);
 	assert_int_equal(symlink(target, path), 0);
 }
@@ -87,9 +87,9 @@ static void set_mode(const char *root, const char *name, mode_t mode)
 /* ---- fake hosts ---- */
 
 /* Creates a healthy host that meets all requirements of the kernel plane. */
-static void put_good_machine(const char *root)
+static void put_healthy_host(const char *root)
 {
-	static const char *const folders[] = {
+	static const char *const dirs[] = {
 		"sys/class/iscsi_transport/tcp/", "sys/bus/scsi/drivers/sd/",
 		"sys/class/scsi_generic/",	  "sys/class/misc/device-mapper/",
 		"sys/module/dm_multipath/",	  "sys/module/dm_round_robin/",
@@ -97,8 +97,8 @@ static void put_good_machine(const char *root)
 		"var/lib/pathd/",
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(folders); i++)
-		put(root, folders[i], "");
+	for (size_t i = 0; i < ARRAY_SIZE(dirs); i++)
+		put(root, dirs[i], "");
 	set_mode(root, "var/lib/pathd", 0700);
 	put(root, "proc/sys/kernel/osrelease", RELEASE "\n");
 	put(root, "lib/modules/" RELEASE "/modules.dep",
@@ -160,7 +160,7 @@ end:
 	return NULL;
 }
 
-static void daemon_begin(struct daemon *daemon, const char *root, const char *const *answers)
+static void daemon_start(struct daemon *daemon, const char *root, const char *const *answers)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
@@ -173,7 +173,7 @@ static void daemon_begin(struct daemon *daemon, const char *root, const char *co
 	assert_int_equal(pthread_create(&daemon->thread, NULL, serve, daemon), 0);
 }
 
-static void daemon_end(struct daemon *daemon)
+static void daemon_stop(struct daemon *daemon)
 {
 	shutdown(daemon->listener, SHUT_RDWR);
 	pthread_join(daemon->thread, NULL);
@@ -213,7 +213,7 @@ static void check(const char *root, const char *socket, int expected_status, con
 	"ok: dm-round-robin: the kernel has it\n"                                    \
 	"ok: dm-queue-length: the kernel has it\n"                                   \
 	"ok: dm-service-time: module dm_service_time is loaded when it is needed\n"
-#define NO_OTHERS                           \
+#define NO_CONFLICTS                           \
 	"ok: multipathd: it does not run\n" \
 	"ok: iscsid: it does not run\n"
 #define GOOD_UDEV               \
@@ -228,11 +228,11 @@ static void check(const char *root, const char *socket, int expected_status, con
 	"start pathd`, then `journalctl -u pathd` if it does not stay\n"
 #define WOULD_RUN_KERNEL "ok: plane: plane = auto: pathd, when started, runs the kernel plane\n"
 
-static void a_good_machine_lacks_the_daemon_only(void **state)
+static void healthy_host_reports_only_missing_daemon(void **state)
 {
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_OTHERS GOOD_UDEV GOOD_QUEUES
+	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 		      GOOD_HOST);
 }
 
@@ -245,7 +245,7 @@ static void put_good_daemon(const char *root)
 	put(root, "proc/42/status", "Name:\tpathd\nCapEff:\t000001ffffffffff\n");
 }
 
-static void a_running_daemon_is_looked_at(void **state)
+static void healthy_daemon_passes_all_checks(void **state)
 {
 	static const char *const answers[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
@@ -257,19 +257,19 @@ static void a_running_daemon_is_looked_at(void **state)
 	};
 	struct daemon daemon;
 
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
 	put(*state, "dmsetup-table", "data: 0 8192 multipath 1 queue_if_no_path 0 1 1 x\n");
 	put_good_daemon(*state);
-	daemon_begin(&daemon, *state, answers);
+	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_OTHERS GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
-	daemon_end(&daemon);
+	daemon_stop(&daemon);
 }
 
-static void storage_with_one_way_is_told(void **state)
+static void single_portal_is_reported(void **state)
 {
 	static const char *const answers[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
@@ -280,17 +280,17 @@ static void storage_with_one_way_is_told(void **state)
 	};
 	struct daemon daemon;
 
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_good_daemon(*state);
-	daemon_begin(&daemon, *state, answers);
+	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
 	      "note: configuration: the kernel plane does not look at these options: rr-min-io\n"
 	      "note: paths: all sessions are at a: when that fails, nothing takes over: `pathctl "
 	      "portal add` another address of the storage, then log in again\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_OTHERS GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
-	daemon_end(&daemon);
+	daemon_stop(&daemon);
 }
 
 static int count_recovery_warnings(const char *root, const char *recovery_tmo)
@@ -310,9 +310,9 @@ static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 	int count;
 
 	put(root, SESSION "/iscsi_session/session1/recovery_tmo", recovery_tmo);
-	daemon_begin(&daemon, root, answers);
+	daemon_start(&daemon, root, answers);
 	pathctl_main((int)ARRAY_SIZE(words), words, file, stderr);
-	daemon_end(&daemon);
+	daemon_stop(&daemon);
 	unlink(daemon.path);
 	fclose(file);
 	count = strstr(out, "\"recovery_tmo\"") != NULL;
@@ -322,7 +322,7 @@ static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 
 static void long_recovery_timeout_for_a_plain_disk_causes_no_warning(void **state)
 {
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_good_daemon(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
 	assert_int_equal(count_recovery_warnings(*state, "120\n"), 1); /* sdd is on another session */
@@ -349,7 +349,7 @@ static void put_network(const char *root)
 	put(root, "sys/class/net/bond0/lower_eth2/", "");
 }
 
-static void maps_that_one_interface_takes_down_are_told(void **state)
+static void maps_that_depend_on_one_interface_are_reported(void **state)
 {
 	static const char *const answers[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
@@ -368,20 +368,20 @@ static void maps_that_one_interface_takes_down_are_told(void **state)
 	};
 	struct daemon daemon;
 
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_good_daemon(*state);
 	put_network(*state);
-	daemon_begin(&daemon, *state, answers);
+	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_OTHERS GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 	      "warning: eth0: all paths leave by it: when it fails, nothing takes over: one, vlan: `pathctl "
 	      "login TARGET --from all` uses each interface that has the portals on its link\n"
 	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
-	daemon_end(&daemon);
+	daemon_stop(&daemon);
 }
 
-static void interfaces_in_one_subnet_are_looked_at(void **state)
+static void shared_subnet_reports_arp_ignore_and_rp_filter(void **state)
 {
 	static const char *const answers[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
@@ -393,7 +393,7 @@ static void interfaces_in_one_subnet_are_looked_at(void **state)
 	};
 	struct daemon daemon;
 
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_good_daemon(*state);
 	put(*state, "proc/net/route",
 	    "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
@@ -409,20 +409,20 @@ static void interfaces_in_one_subnet_are_looked_at(void **state)
 	put(*state, "proc/sys/net/ipv4/conf/all/arp_ignore", "0\n");
 	put(*state, "proc/sys/net/ipv4/conf/eth0/arp_ignore", "1\n");
 	put(*state, "proc/sys/net/ipv4/conf/eth1/arp_ignore", "0\n");
-	daemon_begin(&daemon, *state, answers);
+	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " answers, pid 42\n"
-	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_OTHERS GOOD_UDEV GOOD_QUEUES
+	      "ok: plane: the kernel plane runs: auto\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES
 	      "warning: eth0: eth1 is in the same subnet and answers for its address, too: what comes in there "
 	      "does not reach a session that is bound to eth0: `sysctl -w net.ipv4.conf.all.arp_ignore=1`, "
 	      "and in /etc/sysctl.d\n"
 	      "warning: eth1: eth0 is in the same subnet, and rp_filter drops what comes in here but would be "
 	      "answered there: `sysctl -w net/ipv4/conf/eth1/rp_filter=2`, and in /etc/sysctl.d\n"
 	      "ok: open files: the daemon may open 65536\n" GOOD_HOST);
-	daemon_end(&daemon);
+	daemon_stop(&daemon);
 }
 
-static void a_daemon_that_lacks_rights_is_told(void **state)
+static void missing_capabilities_and_low_limits_are_reported(void **state)
 {
 	static const char *const answers[] = {
 		"{\"parameters\":{\"version\":\"0.0.9\",\"plane\":\"kernel\",\"pid\":42,"
@@ -436,12 +436,12 @@ static void a_daemon_that_lacks_rights_is_told(void **state)
 	};
 	struct daemon daemon;
 
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put(*state, "proc/42/limits",
 	    "Max open files            1024                 4096                 files\n");
 	put(*state, "proc/42/oom_score_adj", "0\n");
 	put(*state, "proc/42/status", "CapEff:\t0000000000201000\n"); /* no CAP_SYS_RAWIO */
-	daemon_begin(&daemon, *state, answers);
+	daemon_start(&daemon, *state, answers);
 	check(*state, daemon.path, STATUS_FAILED,
 	      "problem: daemon: pathctl is " PATHD_VERSION
 	      ", pathd is 0.0.9: restart the daemon, or install both of one version\n"
@@ -450,7 +450,7 @@ static void a_daemon_that_lacks_rights_is_told(void **state)
 	      "writes that were lost on it are over, and they are sent again after reinstate-timeout: a, "
 	      "b: log in to another portal of the group, or let the target put its ports into one; "
 	      "else a longer reinstate-timeout is safer\n"
-	      "ok: plane: the kernel plane runs\n" GOOD_KERNEL NO_OTHERS GOOD_UDEV
+	      "ok: plane: the kernel plane runs\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
 	      "note: map data: no-path = queue: without a path its I/O waits for ever, and "
 	      "processes that wait cannot be ended: `pathctl map set data --no-path "
 	      "900000`\n" GOOD_QUEUES
@@ -461,10 +461,10 @@ static void a_daemon_that_lacks_rights_is_told(void **state)
 	      "problem: CAP_SYS_RAWIO: the daemon does not have it: it needs it for SCSI "
 	      "commands to disks: run it as root, and let CapabilityBoundingSet= have "
 	      "it\n" GOOD_HOST);
-	daemon_end(&daemon);
+	daemon_stop(&daemon);
 }
 
-static void a_machine_without_scsi_has_the_engine_plane(void **state)
+static void kernel_without_scsi_selects_engine_plane(void **state)
 {
 	put(*state, "proc/sys/kernel/osrelease", "6.1.0-cloud\n");
 	put(*state, "lib/modules/6.1.0-cloud/modules.builtin", "kernel/drivers/md/dm-mod.ko\n");
@@ -499,7 +499,7 @@ static void a_machine_without_scsi_has_the_engine_plane(void **state)
 	      "note: /var/lib/pathd: the state folder is made when the daemon starts\n");
 }
 
-static void a_kernel_that_was_asked_for_must_be_there(void **state)
+static void forced_kernel_plane_reports_missing_modules(void **state)
 {
 	char line[200];
 	char *out = NULL;
@@ -521,9 +521,9 @@ static void a_kernel_that_was_asked_for_must_be_there(void **state)
 	free(out);
 }
 
-static void others_are_in_the_way(void **state)
+static void multipathd_and_iscsid_are_reported(void **state)
 {
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_session(*state, "default\n");
 	put(*state, "proc/812/comm", "multipathd\n");
 	put(*state, "proc/net/unix",
@@ -554,9 +554,9 @@ static void others_are_in_the_way(void **state)
 		      GOOD_HOST);
 }
 
-static void beside_multipathd_needs_its_blacklist(void **state)
+static void coexisting_multipathd_needs_blacklist(void **state)
 {
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put(*state, "proc/812/comm", "multipathd\n");
 	put(*state, "etc/pathd/conf.d/beside.conf",
 	    "[daemon]\nbeside-multipathd = yes\n[claim]\ntransports = iscsi\n");
@@ -573,9 +573,9 @@ static void beside_multipathd_needs_its_blacklist(void **state)
 	      "ok: iscsid: it does not run\n" GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 }
 
-static void timers_and_queues_that_do_not_fit(void **state)
+static void unsuitable_timeouts_and_queueing_are_reported(void **state)
 {
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put_session(*state, "pathd:80a1b2c30000:0:0001\n");
 	put(*state, SESSION "/iscsi_session/session1/recovery_tmo", "5\n");
 	put(*state, SESSION "/target3:0:0/3:0:0:1/block/sdb/device/timeout", "180\n");
@@ -627,9 +627,9 @@ static void timers_and_queues_that_do_not_fit(void **state)
 	      ">/sys/class/scsi_host/HOST/eh_deadline` bounds it\n" GOOD_HOST);
 }
 
-static void rights_and_rules_that_do_not_fit(void **state)
+static void wrong_permissions_and_udev_rules_are_reported(void **state)
 {
-	put_good_machine(*state);
+	put_healthy_host(*state);
 	put(*state, "usr/lib/udev/rules.d/59-pathd.rules", "# pathd 0.0.1\n");
 	put(*state, "usr/lib/udev/rules.d/61-pathd-map.rules", "# pathd " PATHD_VERSION "\n");
 	put(*state, "etc/udev/rules.d/61-pathd-map.rules", "");
@@ -646,7 +646,7 @@ static void rights_and_rules_that_do_not_fit(void **state)
 	check(*state, "/nowhere", STATUS_FAILED,
 	      "problem: configuration: /etc/pathd/pathd.conf, line 3: this is no option: `pathd "
 	      "--check-config` tells more\n" NO_DAEMON("/nowhere")
-	      WOULD_RUN_KERNEL GOOD_KERNEL NO_OTHERS
+	      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
 	      "ok: udev: it runs\n"
 	      "problem: 61-pathd-map.rules: an empty file hides it: LVM, md and blkid may take "
 	      "the disks below a map: remove the file of this name from /etc/udev/rules.d, then "
@@ -667,7 +667,7 @@ static void rights_and_rules_that_do_not_fit(void **state)
 }
 
 /* The defaults that the checks assume must equal the daemon's defaults. */
-static void settings_are_those_of_the_daemon(void **state)
+static void default_settings_match_daemon(void **state)
 {
 	struct settings settings;
 	cleanup(config_freep) struct config *config = NULL;
@@ -690,7 +690,7 @@ static void settings_are_those_of_the_daemon(void **state)
 	assert_int_equal(settings.reservations, config->reservation.use);
 }
 
-static void long_lists_end_in_dots(void **state)
+static void long_list_is_truncated_with_ellipsis(void **state)
 {
 	char list[16] = "";
 
@@ -708,21 +708,21 @@ static void long_lists_end_in_dots(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROOT_TEST(a_good_machine_lacks_the_daemon_only),
-		ROOT_TEST(a_running_daemon_is_looked_at),
+		ROOT_TEST(healthy_host_reports_only_missing_daemon),
+		ROOT_TEST(healthy_daemon_passes_all_checks),
 		ROOT_TEST(long_recovery_timeout_for_a_plain_disk_causes_no_warning),
-		ROOT_TEST(storage_with_one_way_is_told),
-		ROOT_TEST(maps_that_one_interface_takes_down_are_told),
-		ROOT_TEST(interfaces_in_one_subnet_are_looked_at),
-		ROOT_TEST(a_daemon_that_lacks_rights_is_told),
-		ROOT_TEST(a_machine_without_scsi_has_the_engine_plane),
-		ROOT_TEST(a_kernel_that_was_asked_for_must_be_there),
-		ROOT_TEST(others_are_in_the_way),
-		ROOT_TEST(beside_multipathd_needs_its_blacklist),
-		ROOT_TEST(timers_and_queues_that_do_not_fit),
-		ROOT_TEST(rights_and_rules_that_do_not_fit),
-		cmocka_unit_test(settings_are_those_of_the_daemon),
-		cmocka_unit_test(long_lists_end_in_dots),
+		ROOT_TEST(single_portal_is_reported),
+		ROOT_TEST(maps_that_depend_on_one_interface_are_reported),
+		ROOT_TEST(shared_subnet_reports_arp_ignore_and_rp_filter),
+		ROOT_TEST(missing_capabilities_and_low_limits_are_reported),
+		ROOT_TEST(kernel_without_scsi_selects_engine_plane),
+		ROOT_TEST(forced_kernel_plane_reports_missing_modules),
+		ROOT_TEST(multipathd_and_iscsid_are_reported),
+		ROOT_TEST(coexisting_multipathd_needs_blacklist),
+		ROOT_TEST(unsuitable_timeouts_and_queueing_are_reported),
+		ROOT_TEST(wrong_permissions_and_udev_rules_are_reported),
+		cmocka_unit_test(default_settings_match_daemon),
+		cmocka_unit_test(long_list_is_truncated_with_ellipsis),
 	};
 
 	return cmocka_run_group_tests_name("doctor", tests, NULL, NULL);

@@ -10,7 +10,7 @@
 
 #include "pathd/manager/event-table.h"
 
-static void each_event_has_an_id_of_its_own(void **state)
+static void each_event_has_unique_id_and_name(void **state)
 {
 	const struct event_row *row;
 	unsigned int rows[EVENT_COUNT] = { 0 };
@@ -24,24 +24,24 @@ static void each_event_has_an_id_of_its_own(void **state)
 			assert_string_not_equal(row->name, event_row_at(j)->name);
 		}
 	}
-	for (size_t i = EVENT_OF_STATE + 1; i < EVENT_COUNT; i++)
+	for (size_t i = EVENT_STATE_CHANGE + 1; i < EVENT_COUNT; i++)
 		assert_int_equal(rows[i], 1);
 }
 
-static void a_state_is_an_event(void **state)
+static void state_change_maps_to_event(void **state)
 {
-	assert_string_equal(event_row(EVENT_OF_STATE, "map", "queueing")->name, "map-queueing");
-	assert_string_equal(event_row(EVENT_OF_STATE, "path", "failed")->name, "path-failed");
-	assert_null(event_row(EVENT_OF_STATE, "map", "new"));
-	assert_null(event_row(EVENT_OF_STATE, "map", NULL));
-	assert_string_equal(event_row(EVENT_UNIT_FULL, "map", NULL)->name, "unit-full");
+	assert_string_equal(event_row(EVENT_STATE_CHANGE, "map", "queueing")->name, "map-queueing");
+	assert_string_equal(event_row(EVENT_STATE_CHANGE, "path", "failed")->name, "path-failed");
+	assert_null(event_row(EVENT_STATE_CHANGE, "map", "new"));
+	assert_null(event_row(EVENT_STATE_CHANGE, "map", NULL));
+	assert_string_equal(event_row(EVENT_LUN_OUT_OF_SPACE, "map", NULL)->name, "unit-full");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_event_has_an_id_of_its_own),
-		cmocka_unit_test(a_state_is_an_event),
+		cmocka_unit_test(each_event_has_unique_id_and_name),
+		cmocka_unit_test(state_change_maps_to_event),
 	};
 
 	return cmocka_run_group_tests_name("events", tests, NULL, NULL);

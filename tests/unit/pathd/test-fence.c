@@ -34,8 +34,8 @@
 #define FAILURE(map, code)                                                              \
 	"{\"ok\":false,\"fault\":{\"what\":\"" map "\",\"reason\":\"no path\",\"code\":" code \
 	"}}"
-#define UNITS(units) "{\"parameters\":{\"reservations\":[" units "]}}"
-#define UNIT(state, type, keys)                                                            \
+#define RESERVATIONS(list) "{\"parameters\":{\"reservations\":[" list "]}}"
+#define RESERVATION(state, type, keys)                                                            \
 	"{\"map\":\"data\",\"state\":\"" state "\",\"reason\":\"\",\"type\":\"" type "\"," \
 	"\"generation\":7,\"keys\":[" keys "]}"
 #define UNREADABLE "{\"map\":\"log\",\"state\":\"unknown\",\"type\":\"none\",\"keys\":[]}"
@@ -44,7 +44,7 @@
 struct row {
 	const char *name;
 	const char *given; /* standard input */
-	struct fake_answer answers[FAKE_ANSWERS_MAX];
+	struct fake_reply answers[FAKE_REPLIES_MAX];
 	enum fence_status status;
 	const char *out;
 	const char *errors;
@@ -77,7 +77,7 @@ static const struct row rows[] = {
 	{ "units are fenced in the order given, and a lost one ends it",
 	  "action=off\nplug=0x2\nluns=data,log\n",
 	  { NODE_1,
-	    { "List", UNITS("{\"state\":\"fenced\",\"paths\":[{\"reason\":\"\"}]}") },
+	    { "List", RESERVATIONS("{\"state\":\"fenced\",\"paths\":[{\"reason\":\"\"}]}") },
 	    { "\"map\":\"data\"", FAILS("126", "node 2 was faster") } },
 	  FENCE_FAILED,
 	  "",
@@ -86,8 +86,8 @@ static const struct row rows[] = {
 	{ "one that cannot be reached comes last, and one that fails stops no other",
 	  "action=off\nplug=2\nluns=dead,data,log\n",
 	  { NODE_1,
-	    { "{\"map\":\"dead\"}", UNITS("{\"paths\":[{\"reason\":\"down\"}]}") },
-	    { "List", UNITS("{\"state\":\"joined\",\"paths\":[{\"reason\":\"\"}]}") },
+	    { "{\"map\":\"dead\"}", RESERVATIONS("{\"paths\":[{\"reason\":\"down\"}]}") },
+	    { "List", RESERVATIONS("{\"state\":\"joined\",\"paths\":[{\"reason\":\"\"}]}") },
 	    { "\"map\":\"data\"", FAILS("61", "not readable") },
 	    { "Change", DONE } },
 	  FENCE_FAILED,
@@ -193,7 +193,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", UNITS(UNREADABLE "," UNIT("joined", "none", KEY("1") "," KEY("2"))) } },
+	    { "List", RESERVATIONS(UNREADABLE "," RESERVATION("joined", "none", KEY("1") "," KEY("2"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
@@ -202,14 +202,14 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("128", "this node is fenced") },
-	    { "List", UNITS(UNIT("fenced", "write-exclusive-registrants", KEY("3"))) } },
+	    { "List", RESERVATIONS(RESERVATION("fenced", "write-exclusive-registrants", KEY("3"))) } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
 	  "",
 	  "verify" },
 	{ "without a reservation nobody is off",
 	  "action=status\nplug=2\n",
-	  { NODE_1, { "verify", DONE }, { "List", UNITS(UNIT("joined", "none", KEY("1"))) } },
+	  { NODE_1, { "verify", DONE }, { "List", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: not reserved, so a node without a key can write\n",
@@ -219,7 +219,7 @@ static const struct row rows[] = {
 	  { NODE_1,
 	    { "verify", DONE },
 	    { "List",
-	      UNITS(UNIT("joined", "write-exclusive-registrants", KEY("1")) "," UNREADABLE) } },
+	      RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants", KEY("1")) "," UNREADABLE) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map log: it cannot be read now\n",
@@ -228,7 +228,7 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", DONE },
-	    { "List", UNITS(UNIT("joined", "write-exclusive-registrants", KEY("1"))
+	    { "List", RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants", KEY("1"))
 			    ",{\"map\":\"log\",\"state\":\"unknown\",\"missing\":true}") } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
@@ -236,7 +236,7 @@ static const struct row rows[] = {
 	  "verify" },
 	{ "a reservation that was not read yet is not one",
 	  "action=status\nplug=2\n",
-	  { NODE_1, { "verify", DONE }, { "List", UNITS(UNIT("joined", "", KEY("1"))) } },
+	  { NODE_1, { "verify", DONE }, { "List", RESERVATIONS(RESERVATION("joined", "", KEY("1"))) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: it cannot be read now\n",
@@ -252,9 +252,9 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("129", "of another cluster") },
-	    { "List", UNITS(UNIT("foreign", "none", "") "," UNIT("left", "none", KEY("2")) ","
-			    UNIT("lost", "none", "") ","
-			    UNIT("joined", "write-exclusive-registrants", KEY("1"))) } },
+	    { "List", RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION("left", "none", KEY("2")) ","
+			    RESERVATION("lost", "none", "") ","
+			    RESERVATION("joined", "write-exclusive-registrants", KEY("1"))) } },
 	  FENCE_OFF,
 	  "Status: OFF\n",
 	  "",
@@ -263,23 +263,23 @@ static const struct row rows[] = {
 	  "action=status\nplug=2\n",
 	  { NODE_1,
 	    { "verify", FAILS("126", "keys were lost") },
-	    { "List", UNITS(UNIT("lost", "none", KEY("2")) ","
-			    UNIT("joined", "write-exclusive-registrants", KEY("1"))) } },
+	    { "List", RESERVATIONS(RESERVATION("lost", "none", KEY("2")) ","
+			    RESERVATION("joined", "write-exclusive-registrants", KEY("1"))) } },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
 	  "verify" },
 	{ "monitor is content with another cluster's unit in sight",
 	  "action=monitor\n",
-	  { NODE_1, { "List", UNITS(UNIT("foreign", "none", "") "," UNIT("lost", "none", "") ","
-				    UNIT("joined", "none", "")) } },
+	  { NODE_1, { "List", RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION("lost", "none", "") ","
+				    RESERVATION("joined", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",
 	  "ListReservations" },
 	{ "but not with no other",
 	  "action=monitor\n",
-	  { NODE_1, { "List", UNITS(UNIT("foreign", "none", "")) } },
+	  { NODE_1, { "List", RESERVATIONS(RESERVATION("foreign", "none", "")) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: this node is in on no map that is protected by reservations\n",
@@ -287,21 +287,21 @@ static const struct row rows[] = {
 	{ "monitor changes nothing",
 	  "action=monitor\n",
 	  { NODE_1,
-	    { "List", UNITS("{\"map\":\"x\",\"state\":\"off\"}," UNIT("joined", "none", "")) } },
+	    { "List", RESERVATIONS("{\"map\":\"x\",\"state\":\"off\"}," RESERVATION("joined", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",
 	  "ListReservations" },
 	{ "monitor tells of a fenced node",
 	  "action=monitor\n",
-	  { NODE_1, { "List", UNITS(UNIT("fenced", "none", "")) } },
+	  { NODE_1, { "List", RESERVATIONS(RESERVATION("fenced", "none", "")) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map data: fenced\n",
 	  "ListReservations" },
 	{ "monitor tells of a key that nobody would fence",
 	  "action=monitor\n",
-	  { NODE_1, { "List", UNITS("{\"map\":\"x\",\"state\":\"joined\",\"key\":\"1122334455660001\"}") } },
+	  { NODE_1, { "List", RESERVATIONS("{\"map\":\"x\",\"state\":\"joined\",\"key\":\"1122334455660001\"}") } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: map x: its key is not of this node's ids: `pathctl pr rekey`\n",
@@ -312,7 +312,7 @@ static const struct row rows[] = {
 	    { "verify", "{\"parameters\":{\"results\":[{\"ok\":false,\"fault\":{\"what\":\"data\","
 			"\"reason\":\"not registered\",\"code\":126}},{\"ok\":false,\"fault\":{"
 			"\"what\":\"log\",\"reason\":\"not readable\",\"code\":61}}]}}" },
-	    { "List", UNITS(UNIT("joined", "WEAR", "")) } },
+	    { "List", RESERVATIONS(RESERVATION("joined", "WEAR", "")) } },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: log: not readable\n",
@@ -326,7 +326,7 @@ static const struct row rows[] = {
 	  NULL },
 	{ "validate-all finds all well",
 	  "action=validate-all\nplug=node1\n",
-	  { NODE_1, { "List", UNITS(UNIT("left", "none", "")) } },
+	  { NODE_1, { "List", RESERVATIONS(RESERVATION("left", "none", "")) } },
 	  FENCE_DONE,
 	  "",
 	  "",
@@ -355,7 +355,7 @@ struct run {
 };
 
 static struct run run_agent(int argc, char **argv, const char *given, const char *names,
-			    const struct fake_answer *answers)
+			    const struct fake_reply *answers)
 {
 	struct fake_pathd *daemon = fake_pathd_start(answers);
 	struct run run = { 0 };
@@ -366,7 +366,7 @@ static struct run run_agent(int argc, char **argv, const char *given, const char
 	char *text = NULL;
 	FILE *in;
 
-	snprintf(nodes, sizeof(nodes), "%s/nodes", fake_pathd_folder(daemon));
+	snprintf(nodes, sizeof(nodes), "%s/nodes", fake_pathd_dir(daemon));
 	if (names) {
 		FILE *file = fopen(nodes, "w");
 
@@ -410,7 +410,7 @@ static void check_row(void **state)
 }
 
 /* With an ambiguous node list, the agent could fence the wrong node. */
-static void doubtful_names_fence_nobody(void **state)
+static void ambiguous_node_list_prevents_fencing(void **state)
 {
 	static const struct {
 		const char *names;
@@ -423,7 +423,7 @@ static void doubtful_names_fence_nobody(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
 		struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL },
 					   "action=off\nplug=node-c\n", files[i].names,
-					   (struct fake_answer[FAKE_ANSWERS_MAX]){
+					   (struct fake_reply[FAKE_REPLIES_MAX]){
 						   NODE_1, { "ChangeReservation", DONE } });
 
 		assert_int_equal(run.status, FENCE_FAILED);
@@ -444,12 +444,12 @@ static const char corosync[] = "#!/bin/sh\n"
 			       "nodelist.node.1.ring0_addr (str) = 10.0.0.2\n"
 			       "E\n";
 
-static void corosync_names_nodes(void **state)
+static void node_names_are_resolved_through_corosync(void **state)
 {
 	static const struct {
 		const char *given;
 		enum fence_status status;
-		const char *tells;
+		const char *expected;
 	} cases[] = {
 		{ "action=list\n", FENCE_DONE, "alpha,\n10.0.0.2,\n" },
 		{ "action=off\nplug=alpha\n", FENCE_DONE, "\"node\":12}" },
@@ -463,42 +463,42 @@ static void corosync_names_nodes(void **state)
 		 */
 		{ "action=off\nplug=10.0.0.2\n", FENCE_FAILED, "node 10.0.0.2: " },
 	};
-	static const struct fake_answer answers[FAKE_ANSWERS_MAX] = {
+	static const struct fake_reply answers[FAKE_REPLIES_MAX] = {
 		NODE_1, { "ChangeReservation", DONE }
 	};
-	char folder[] = "/tmp/pathd-test-XXXXXX";
+	char dir[] = "/tmp/pathd-test-XXXXXX";
 	char *path = strdup(getenv("PATH"));
 	char program[64];
 	char paths[4096];
 	FILE *file;
 
-	assert_non_null(mkdtemp(folder));
-	snprintf(program, sizeof(program), "%s/corosync-cmapctl", folder);
+	assert_non_null(mkdtemp(dir));
+	snprintf(program, sizeof(program), "%s/corosync-cmapctl", dir);
 	file = fopen(program, "w");
 	fputs(corosync, file);
 	fclose(file);
 	chmod(program, 0755);
-	snprintf(paths, sizeof(paths), "%s:%s", folder, path);
+	snprintf(paths, sizeof(paths), "%s:%s", dir, path);
 	setenv("PATH", paths, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, cases[i].given,
 					   NULL, answers);
 
 		assert_int_equal(run.status, cases[i].status);
-		assert_true(strstr(run.out, cases[i].tells) || strstr(run.calls, cases[i].tells) ||
-			    strstr(run.errors, cases[i].tells));
+		assert_true(strstr(run.out, cases[i].expected) || strstr(run.calls, cases[i].expected) ||
+			    strstr(run.errors, cases[i].expected));
 		run_free(&run);
 	}
 	setenv("PATH", path, 1);
 	free(path);
 	unlink(program);
-	rmdir(folder);
+	rmdir(dir);
 }
 
-static void without_a_list_nobody_could_be_fenced(void **state)
+static void validate_all_fails_without_node_list(void **state)
 {
-	static const struct fake_answer answers[FAKE_ANSWERS_MAX] = {
-		NODE_1, { "List", UNITS(UNIT("joined", "none", "")) }
+	static const struct fake_reply answers[FAKE_REPLIES_MAX] = {
+		NODE_1, { "List", RESERVATIONS(RESERVATION("joined", "none", "")) }
 	};
 	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=validate-all\n", "",
 				   answers);
@@ -508,7 +508,7 @@ static void without_a_list_nobody_could_be_fenced(void **state)
 	run_free(&run);
 }
 
-static void options_stand_on_the_command_line(void **state)
+static void command_line_options_are_parsed(void **state)
 {
 	static const struct {
 		char *words[6];
@@ -540,9 +540,9 @@ static void options_stand_on_the_command_line(void **state)
 	}
 }
 
-static void metadata_names_every_parameter(void **state)
+static void metadata_lists_actions_and_parameters(void **state)
 {
-	static const struct fake_answer none[1];
+	static const struct fake_reply none[1];
 	struct run run =
 		run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=metadata\n", "", none);
 
@@ -557,11 +557,11 @@ static void metadata_names_every_parameter(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 5] = {
-		cmocka_unit_test(doubtful_names_fence_nobody),
-		cmocka_unit_test(corosync_names_nodes),
-		cmocka_unit_test(without_a_list_nobody_could_be_fenced),
-		cmocka_unit_test(options_stand_on_the_command_line),
-		cmocka_unit_test(metadata_names_every_parameter),
+		cmocka_unit_test(ambiguous_node_list_prevents_fencing),
+		cmocka_unit_test(node_names_are_resolved_through_corosync),
+		cmocka_unit_test(validate_all_fails_without_node_list),
+		cmocka_unit_test(command_line_options_are_parsed),
+		cmocka_unit_test(metadata_lists_actions_and_parameters),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

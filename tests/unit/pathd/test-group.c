@@ -15,7 +15,7 @@
 #include "state/group.h"
 #include "state/pool.h"
 
-#define SOON_MS 60000 /* only bounds a broken lookup */
+#define TIMEOUT_MS 60000 /* only bounds a broken lookup */
 
 static pthread_mutex_t service = PTHREAD_MUTEX_INITIALIZER; /* lookups hang while it is held */
 
@@ -35,86 +35,86 @@ int getgrnam_r(const char *name, struct group *group, char *text, size_t size,
 	return 0;
 }
 
-struct world {
+struct fixture {
 	sd_event *event;
 	struct pool *pool;
-	int told;
+	int callbacks;
 	int code;
 	uint32_t gid;
 };
 
 static int set_up(void **state)
 {
-	static struct world world;
+	static struct fixture fixture;
 
-	world = (struct world){ 0 };
-	*state = &world;
-	return sd_event_new(&world.event) < 0 ? -1
-					      : pool_new(world.event, 1, false, &world.pool, NULL);
+	fixture = (struct fixture){ 0 };
+	*state = &fixture;
+	return sd_event_new(&fixture.event) < 0 ? -1
+					      : pool_new(fixture.event, 1, false, &fixture.pool, NULL);
 }
 
 static int tear_down(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 
-	pool_free(world->pool, SOON_MS);
-	sd_event_unref(world->event);
+	pool_free(fixture->pool, TIMEOUT_MS);
+	sd_event_unref(fixture->event);
 	return 0;
 }
 
 static void on_found(void *owner, const char *name, int code, uint32_t gid)
 {
-	struct world *world = owner;
+	struct fixture *fixture = owner;
 
 	assert_string_equal(name, "staff");
-	world->told++;
-	world->code = code;
-	world->gid = gid;
+	fixture->callbacks++;
+	fixture->code = code;
+	fixture->gid = gid;
 }
 
-static void a_group_is_known_at_once(void **state)
+static void fast_lookup_returns_without_callback(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
-	assert_int_equal(group_find(world->pool, "staff", SOON_MS, &gid, on_found, world), 0);
+	assert_int_equal(group_find(fixture->pool, "staff", TIMEOUT_MS, &gid, on_found, fixture), 0);
 	assert_int_equal(gid, 7);
-	while (pool_pending(world->pool) > 0)
-		sd_event_run(world->event, 10000);
-	assert_int_equal(world->told, 0);
+	while (pool_pending(fixture->pool) > 0)
+		sd_event_run(fixture->event, 10000);
+	assert_int_equal(fixture->callbacks, 0);
 }
 
-static void many_members_are_no_hindrance(void **state)
+static void large_group_is_found(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
-	assert_int_equal(group_find(world->pool, "crowd", SOON_MS, &gid, on_found, world), 0);
+	assert_int_equal(group_find(fixture->pool, "crowd", TIMEOUT_MS, &gid, on_found, fixture), 0);
 	assert_int_equal(gid, 7);
 }
 
-static void one_that_nobody_knows_is_told(void **state)
+static void unknown_group_returns_enoent(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
-	assert_int_equal(group_find(world->pool, "nobody-knows", SOON_MS, &gid, on_found, world),
+	assert_int_equal(group_find(fixture->pool, "nobody-knows", TIMEOUT_MS, &gid, on_found, fixture),
 			 -ENOENT);
 }
 
-static void who_hangs_answers_later(void **state)
+static void slow_lookup_completes_by_callback(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	uint32_t gid = 0;
 
 	pthread_mutex_lock(&service);
-	assert_int_equal(group_find(world->pool, "staff", 10, &gid, on_found, world), -EINPROGRESS);
+	assert_int_equal(group_find(fixture->pool, "staff", 10, &gid, on_found, fixture), -EINPROGRESS);
 	pthread_mutex_unlock(&service);
-	for (int i = 0; i < 6000 && world->told == 0; i++)
-		sd_event_run(world->event, 10000);
-	assert_int_equal(world->told, 1);
-	assert_int_equal(world->code, 0);
-	assert_int_equal(world->gid, 7);
+	for (int i = 0; i < 6000 && fixture->callbacks == 0; i++)
+		sd_event_run(fixture->event, 10000);
+	assert_int_equal(fixture->callbacks, 1);
+	assert_int_equal(fixture->code, 0);
+	assert_int_equal(fixture->gid, 7);
 }
 
 #define WITH_POOL(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -122,10 +122,10 @@ static void who_hangs_answers_later(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		WITH_POOL(a_group_is_known_at_once),
-		WITH_POOL(many_members_are_no_hindrance),
-		WITH_POOL(one_that_nobody_knows_is_told),
-		WITH_POOL(who_hangs_answers_later),
+		WITH_POOL(fast_lookup_returns_without_callback),
+		WITH_POOL(large_group_is_found),
+		WITH_POOL(unknown_group_returns_enoent),
+		WITH_POOL(slow_lookup_completes_by_callback),
 	};
 
 	return cmocka_run_group_tests_name("group", tests, NULL, NULL);

@@ -32,7 +32,7 @@ static struct object *find(const struct hash *hash, uint64_t number)
 	return NULL;
 }
 
-static void what_is_in_is_found_and_what_was_taken_out_is_not(void **state)
+static void lookup_finds_inserted_but_not_removed_entries(void **state)
 {
 	struct object *objects = calloc(OBJECTS, sizeof(*objects));
 	struct hash hash;
@@ -84,37 +84,37 @@ static struct dsm_identity identity_of(uint8_t designator, const char *serial)
 static size_t count_found(const struct hash *index, const struct dsm_identity *identity,
 			  const void *owner)
 {
-	struct unit_walk walk = { .index = index, .identity = identity };
+	struct lun_index_iter walk = { .index = index, .identity = identity };
 	const void *found;
 	size_t count = 0;
 
-	while ((found = unit_walk_next(&walk)))
+	while ((found = lun_index_next(&walk)))
 		count += found == owner;
 	return count;
 }
 
-static void a_unit_is_found_by_designator_and_by_serial(void **state)
+static void lun_is_found_by_designator_and_by_serial(void **state)
 {
 	const struct dsm_identity one = identity_of(1, "ONE");
 	const struct dsm_identity two = identity_of(2, "TWO");
 	const struct dsm_identity half = identity_of(1, "TWO");
 	const struct dsm_identity none = identity_of(3, "");
-	struct unit_keys *keys[2] = { NULL };
+	struct lun_index_keys *keys[2] = { NULL };
 	struct hash index;
 	int owners[2];
 
 	hash_init(&index);
-	unit_index_put(&index, &keys[0], &one, &owners[0]);
-	unit_index_put(&index, &keys[1], &two, &owners[1]);
+	lun_index_put(&index, &keys[0], &one, &owners[0]);
+	lun_index_put(&index, &keys[1], &two, &owners[1]);
 	assert_int_equal(count_found(&index, &one, &owners[0]), 2);
 	assert_int_equal(count_found(&index, &one, &owners[1]), 0);
 	assert_int_equal(count_found(&index, &half, &owners[0]), 1);
 	assert_int_equal(count_found(&index, &half, &owners[1]), 1);
 	assert_int_equal(count_found(&index, &none, &owners[0]), 0);
-	unit_index_remove(&index, &keys[0]);
-	unit_index_remove(&index, &keys[0]);
+	lun_index_remove(&index, &keys[0]);
+	lun_index_remove(&index, &keys[0]);
 	assert_int_equal(count_found(&index, &one, &owners[0]), 0);
-	unit_index_remove(&index, &keys[1]);
+	lun_index_remove(&index, &keys[1]);
 	assert_int_equal(index.count, 0);
 	hash_clear(&index);
 }
@@ -122,9 +122,9 @@ static void a_unit_is_found_by_designator_and_by_serial(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(what_is_in_is_found_and_what_was_taken_out_is_not),
+		cmocka_unit_test(lookup_finds_inserted_but_not_removed_entries),
 		cmocka_unit_test(equal_keys_are_all_found),
-		cmocka_unit_test(a_unit_is_found_by_designator_and_by_serial),
+		cmocka_unit_test(lun_is_found_by_designator_and_by_serial),
 	};
 
 	return cmocka_run_group_tests_name("hash", tests, NULL, NULL);

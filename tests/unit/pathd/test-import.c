@@ -87,7 +87,7 @@ static char *import(const char *root, struct plan *plan)
 	return text;
 }
 
-static void assert_told(const struct plan *plan, enum plan_verdict verdict, const char *what,
+static void assert_reported(const struct plan *plan, enum plan_outcome verdict, const char *what,
 			const char *how)
 {
 	for (size_t i = 0; i < plan->line_count; i++)
@@ -104,124 +104,124 @@ static void assert_told(const struct plan *plan, enum plan_verdict verdict, cons
 
 struct row {
 	const char *given;
-	enum plan_verdict verdict;
-	const char *wanted; /* substring of the file (PLAN_TAKEN) or of the explanation */
+	enum plan_outcome verdict;
+	const char *wanted; /* substring of the file (PLAN_IMPORTED) or of the explanation */
 };
 
 static const struct row node_rows[] = {
-	{ "node.session.cmds_max = 256", PLAN_TAKEN, "queue-depth = 256" },
-	{ "node.session.cmds_max = 4096", PLAN_TAKEN, "queue-depth = 4096" },
-	{ "node.session.cmds_max = 4097", PLAN_LOST, "must be 1 to 4096" },
-	{ "node.session.nr_sessions = 2", PLAN_TAKEN, "sessions = 2" },
-	{ "node.session.iscsi.DefaultTime2Wait = 5", PLAN_TAKEN, "time2wait = 5" },
-	{ "node.session.iscsi.DefaultTime2Retain = 5", PLAN_TAKEN, "time2retain = 5" },
-	{ "node.conn[0].iscsi.HeaderDigest = None,CRC32C", PLAN_TAKEN,
+	{ "node.session.cmds_max = 256", PLAN_IMPORTED, "queue-depth = 256" },
+	{ "node.session.cmds_max = 4096", PLAN_IMPORTED, "queue-depth = 4096" },
+	{ "node.session.cmds_max = 4097", PLAN_NOT_IMPORTED, "must be 1 to 4096" },
+	{ "node.session.nr_sessions = 2", PLAN_IMPORTED, "sessions = 2" },
+	{ "node.session.iscsi.DefaultTime2Wait = 5", PLAN_IMPORTED, "time2wait = 5" },
+	{ "node.session.iscsi.DefaultTime2Retain = 5", PLAN_IMPORTED, "time2retain = 5" },
+	{ "node.conn[0].iscsi.HeaderDigest = None,CRC32C", PLAN_IMPORTED,
 	  "header-digest = prefer-none" },
-	{ "node.conn[0].iscsi.DataDigest = CRC32C,None", PLAN_TAKEN,
+	{ "node.conn[0].iscsi.DataDigest = CRC32C,None", PLAN_IMPORTED,
 	  "data-digest = prefer-crc32c" },
-	{ "node.conn[0].timeo.noop_out_timeout = 10", PLAN_TAKEN, "path-timeout = 10000" },
-	{ "node.conn[0].timeo.noop_out_interval = 10", PLAN_TAKEN, "nop-interval = 10000" },
-	{ "node.conn[0].timeo.noop_out_interval = 0", PLAN_LOST, "must be 100 to 600000" },
-	{ "node.conn[0].timeo.login_timeout = 10", PLAN_TAKEN, "login-timeout = 10000" },
-	{ "node.conn[0].timeo.login_timeout = 9", PLAN_LOST, "must be 10000 to 600000" },
-	{ "node.session.err_timeo.abort_timeout = 20", PLAN_TAKEN, "abort-timeout = 20000" },
-	{ "node.conn[0].timeo.logout_timeout = 1", PLAN_TAKEN, "logout-drain = 1000" },
-	{ "node.session.iscsi.InitialR2T = Yes", PLAN_TAKEN, "initial-r2t = yes" },
-	{ "node.session.iscsi.ImmediateData = No", PLAN_TAKEN, "immediate-data = no" },
-	{ "node.session.iscsi.MaxOutstandingR2T = 4", PLAN_TAKEN, "max-outstanding-r2t = 4" },
-	{ "node.session.iscsi.MaxBurstLength = 65536", PLAN_TAKEN, "first-burst = 65536" },
-	{ "node.session.iscsi.FirstBurstLength = 65536", PLAN_TAKEN, "first-burst = 65536" },
+	{ "node.conn[0].timeo.noop_out_timeout = 10", PLAN_IMPORTED, "path-timeout = 10000" },
+	{ "node.conn[0].timeo.noop_out_interval = 10", PLAN_IMPORTED, "nop-interval = 10000" },
+	{ "node.conn[0].timeo.noop_out_interval = 0", PLAN_NOT_IMPORTED, "must be 100 to 600000" },
+	{ "node.conn[0].timeo.login_timeout = 10", PLAN_IMPORTED, "login-timeout = 10000" },
+	{ "node.conn[0].timeo.login_timeout = 9", PLAN_NOT_IMPORTED, "must be 10000 to 600000" },
+	{ "node.session.err_timeo.abort_timeout = 20", PLAN_IMPORTED, "abort-timeout = 20000" },
+	{ "node.conn[0].timeo.logout_timeout = 1", PLAN_IMPORTED, "logout-drain = 1000" },
+	{ "node.session.iscsi.InitialR2T = Yes", PLAN_IMPORTED, "initial-r2t = yes" },
+	{ "node.session.iscsi.ImmediateData = No", PLAN_IMPORTED, "immediate-data = no" },
+	{ "node.session.iscsi.MaxOutstandingR2T = 4", PLAN_IMPORTED, "max-outstanding-r2t = 4" },
+	{ "node.session.iscsi.MaxBurstLength = 65536", PLAN_IMPORTED, "first-burst = 65536" },
+	{ "node.session.iscsi.FirstBurstLength = 65536", PLAN_IMPORTED, "first-burst = 65536" },
 	{ "node.session.timeo.replacement_timeout = 5", PLAN_NOT_NEEDED, "no-path" },
 	{ "node.session.reopen_max = 3", PLAN_NOT_NEEDED, "until it has logged in" },
-	{ "node.session.scan = manual", PLAN_TAKEN, "scan = wanted" },
-	{ "node.startup = manual\nnode.conn[0].startup = automatic", PLAN_TAKEN, LOGIN },
-	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret", PLAN_TAKEN,
+	{ "node.session.scan = manual", PLAN_IMPORTED, "scan = wanted" },
+	{ "node.startup = manual\nnode.conn[0].startup = automatic", PLAN_IMPORTED, LOGIN },
+	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret", PLAN_IMPORTED,
 	  "allow-none = yes" },
 	{ "node.session.auth.username = joe\nnode.session.auth.password = secretsecret\n"
 	  "node.session.auth.chap_algs = SHA3-256,SHA256",
-	  PLAN_LOST, "algorithms in [chap]" },
-	{ "iface.transport_name = iser", PLAN_LOST, "no other transport than tcp" },
-	{ "iface.initiatorname = iqn.2026-01.org.example:b", PLAN_LOST, "initiator name" },
+	  PLAN_NOT_IMPORTED, "algorithms in [chap]" },
+	{ "iface.transport_name = iser", PLAN_NOT_IMPORTED, "no other transport than tcp" },
+	{ "iface.initiatorname = iqn.2026-01.org.example:b", PLAN_NOT_IMPORTED, "initiator name" },
 };
 
 static const struct row conf_rows[] = {
-	{ "defaults {\nuser_friendly_names no\n}", PLAN_TAKEN, "name-prefix = \n" },
-	{ "defaults {\nuser_friendly_names yes\nalias_prefix san\n}", PLAN_TAKEN,
+	{ "defaults {\nuser_friendly_names no\n}", PLAN_IMPORTED, "name-prefix = \n" },
+	{ "defaults {\nuser_friendly_names yes\nalias_prefix san\n}", PLAN_IMPORTED,
 	  "name-prefix = san\n" },
-	{ "defaults {\npath_selector \"round-robin 0\"\n}", PLAN_TAKEN, "policy = round-robin\n" },
-	{ "defaults {\npath_selector \"service-time 0\"\n}", PLAN_TAKEN,
+	{ "defaults {\npath_selector \"round-robin 0\"\n}", PLAN_IMPORTED, "policy = round-robin\n" },
+	{ "defaults {\npath_selector \"service-time 0\"\n}", PLAN_IMPORTED,
 	  "policy = least-blocks\n" },
-	{ "defaults {\npath_grouping_policy multibus\n}", PLAN_TAKEN, "policy = round-robin\n" },
+	{ "defaults {\npath_grouping_policy multibus\n}", PLAN_IMPORTED, "policy = round-robin\n" },
 	{ "defaults {\npath_grouping_policy failover\npath_selector \"round-robin 0\"\n}",
-	  PLAN_TAKEN, "policy = failover\n" },
-	{ "defaults {\nno_path_retry fail\n}", PLAN_TAKEN, "no-path = fail\n" },
-	{ "defaults {\nno_path_retry 0\n}", PLAN_TAKEN, "no-path = fail\n" },
-	{ "defaults {\nno_path_retry queue\n}", PLAN_TAKEN, "no-path = queue\n" },
-	{ "defaults {\nno_path_retry 12\n}", PLAN_TAKEN, "no-path-timeout = 60000\n" },
-	{ "defaults {\nno_path_retry 12\npolling_interval 10\n}", PLAN_TAKEN,
+	  PLAN_IMPORTED, "policy = failover\n" },
+	{ "defaults {\nno_path_retry fail\n}", PLAN_IMPORTED, "no-path = fail\n" },
+	{ "defaults {\nno_path_retry 0\n}", PLAN_IMPORTED, "no-path = fail\n" },
+	{ "defaults {\nno_path_retry queue\n}", PLAN_IMPORTED, "no-path = queue\n" },
+	{ "defaults {\nno_path_retry 12\n}", PLAN_IMPORTED, "no-path-timeout = 60000\n" },
+	{ "defaults {\nno_path_retry 12\npolling_interval 10\n}", PLAN_IMPORTED,
 	  "no-path-timeout = 120000\n" },
-	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_TAKEN, "no-path = queue\n" },
-	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_TAKEN,
+	{ "defaults {\nfeatures \"1 queue_if_no_path\"\n}", PLAN_IMPORTED, "no-path = queue\n" },
+	{ "defaults {\nfeatures \"1 queue_if_no_path\"\nno_path_retry fail\n}", PLAN_IMPORTED,
 	  "no-path = fail\n" },
-	{ "defaults {\nskip_kpartx yes\n}", PLAN_LOST, "partitions" },
+	{ "defaults {\nskip_kpartx yes\n}", PLAN_NOT_IMPORTED, "partitions" },
 	{ "defaults {\nskip_kpartx no\n}", PLAN_NOT_NEEDED, "no such option" },
-	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_LOST, "max_sectors_kb" },
-	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_LOST, "owner and mode" },
-	{ "defaults {\nfailback 30\n}", PLAN_LOST, "immediate is taken" },
-	{ "defaults {\npath_checker directio\n}", PLAN_TAKEN, "verify-with = read\n" },
-	{ "defaults {\nno_path_retry fail\n}\noverrides {\nno_path_retry queue\n}", PLAN_TAKEN,
+	{ "devices {\ndevice {\nvendor A\nmax_sectors_kb 512\n}\n}", PLAN_NOT_IMPORTED, "max_sectors_kb" },
+	{ "multipaths {\nmultipath {\nwwid 3600a\nuid 54321\n}\n}", PLAN_NOT_IMPORTED, "owner and mode" },
+	{ "defaults {\nfailback 30\n}", PLAN_NOT_IMPORTED, "immediate is taken" },
+	{ "defaults {\npath_checker directio\n}", PLAN_IMPORTED, "verify-with = read\n" },
+	{ "defaults {\nno_path_retry fail\n}\noverrides {\nno_path_retry queue\n}", PLAN_IMPORTED,
 	  "no-path = queue\n" },
 	{ "devices {\ndevice {\nvendor \"NETAPP\"\nproduct \"^LUN$\"\nfailback manual\n}\n}",
-	  PLAN_TAKEN, "[device \"*NETAPP*/LUN\"]\nfailback = manual\n" },
-	{ "devices {\ndevice {\nvendor \"(A|B)\"\nfailback manual\n}\n}", PLAN_LOST,
+	  PLAN_IMPORTED, "[device \"*NETAPP*/LUN\"]\nfailback = manual\n" },
+	{ "devices {\ndevice {\nvendor \"(A|B)\"\nfailback manual\n}\n}", PLAN_NOT_IMPORTED,
 	  "no regular expressions" },
-	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias data\n}\n}", PLAN_TAKEN,
+	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias data\n}\n}", PLAN_IMPORTED,
 	  "[map " WWID "]\nname = data\n" },
-	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias \"my data\"\n}\n}", PLAN_LOST,
+	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias \"my data\"\n}\n}", PLAN_NOT_IMPORTED,
 	  "letters, digits" },
 	{ "multipaths {\nmultipath {\nwwid 3600A\nalias a\n}\nmultipath {\nwwid 3600b\nalias "
 	  "a\n}\n}",
-	  PLAN_LOST, "another map" },
+	  PLAN_NOT_IMPORTED, "another map" },
 	{ "multipaths {\nmultipath {\nwwid 3600A\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
 	  "manual\n}\n}",
-	  PLAN_TAKEN, "[map 3600a]\nname = a\nfailback = manual\n" },
-	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_LOST, "single identities" },
-	{ "blacklist {\nwwid \"3600 a\"\n}", PLAN_LOST, "cannot name" },
-	{ "blacklist {\nwwid " WWID "\n}", PLAN_TAKEN, "[map " WWID "]\nuse = no\n" },
+	  PLAN_IMPORTED, "[map 3600a]\nname = a\nfailback = manual\n" },
+	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_NOT_IMPORTED, "single identities" },
+	{ "blacklist {\nwwid \"3600 a\"\n}", PLAN_NOT_IMPORTED, "cannot name" },
+	{ "blacklist {\nwwid " WWID "\n}", PLAN_IMPORTED, "[map " WWID "]\nuse = no\n" },
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid " WWID "\n}",
 	  PLAN_NOT_NEEDED, "an exception" },
-	{ "blacklist {\nwwid \".*\"\n}", PLAN_LOST, "single identities" },
+	{ "blacklist {\nwwid \".*\"\n}", PLAN_NOT_IMPORTED, "single identities" },
 	{ "blacklist {\ndevnode \"^sd\"\n}", PLAN_NOT_NEEDED, "left alone for its name" },
-	{ "blacklist {\nprotocol \"scsi:iscsi\"\n}", PLAN_LOST, "transports = none" },
-	{ "blacklist {\nprotocol \"scsi:fcp\"\n}", PLAN_TAKEN, "exclude = fc:*/*\n" },
-	{ "blacklist {\nprotocol \".*\"\n}", PLAN_LOST, "transports = none" },
+	{ "blacklist {\nprotocol \"scsi:iscsi\"\n}", PLAN_NOT_IMPORTED, "transports = none" },
+	{ "blacklist {\nprotocol \"scsi:fcp\"\n}", PLAN_IMPORTED, "exclude = fc:*/*\n" },
+	{ "blacklist {\nprotocol \".*\"\n}", PLAN_NOT_IMPORTED, "transports = none" },
 	{ "blacklist {\nprotocol \".*\"\n}\nblacklist_exceptions {\nprotocol \"scsi:(fcp|iscsi)\"\n}",
-	  PLAN_TAKEN, "[claim]\nexclude = sas:*/*\n" },
-	{ "blacklist {\nprotocol \"scsi:unspec\"\n}", PLAN_LOST, "exclude = TRANSPORT" },
+	  PLAN_IMPORTED, "[claim]\nexclude = sas:*/*\n" },
+	{ "blacklist {\nprotocol \"scsi:unspec\"\n}", PLAN_NOT_IMPORTED, "exclude = TRANSPORT" },
 	{ "blacklist {\nprotocol nvme\n}", PLAN_NOT_NEEDED, "leaves out nothing" },
-	{ "blacklist {\ndevice {\nvendor HP\nproduct \"A.C\" # tail\n}\n}", PLAN_TAKEN,
+	{ "blacklist {\ndevice {\nvendor HP\nproduct \"A.C\" # tail\n}\n}", PLAN_IMPORTED,
 	  "exclude = *HP*/*A?C*\n" },
 	{ "blacklist_exceptions {\ndevnode \"^sda$\"\n}", PLAN_NOT_NEEDED, "becomes a map" },
 	{ "blacklist {\nwwid " WWID "\n}\nblacklist_exceptions {\nwwid ^36001405\n}", PLAN_NOT_NEEDED,
 	  "an exception" },
-	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_LOST, "exclude of [claim]" },
-	{ "blacklist {\ndevnode \"^sd[a-z\"\n}", PLAN_LOST, "no regular expression (Unmatched [" },
-	{ "blacklist {\nwwid \"(36\"\n}", PLAN_LOST, "no regular expression (" },
-	{ "blacklist {\ndevice {\nvendor HP\nproduct \"!(A\"\n}\n}", PLAN_LOST, "no regular expression (" },
-	{ "blacklist_exceptions {\nwwid \"*36\"\n}", PLAN_LOST, "no regular expression (" },
-	{ "blacklist_exceptions {\ndevice {\nvendor \"(A\"\n}\n}", PLAN_LOST, "no regular expression (" },
+	{ "blacklist {\ndevice {\nvendor \"!LIO\"\n}\n}", PLAN_NOT_IMPORTED, "exclude of [claim]" },
+	{ "blacklist {\ndevnode \"^sd[a-z\"\n}", PLAN_NOT_IMPORTED, "no regular expression (Unmatched [" },
+	{ "blacklist {\nwwid \"(36\"\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	{ "blacklist {\ndevice {\nvendor HP\nproduct \"!(A\"\n}\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	{ "blacklist_exceptions {\nwwid \"*36\"\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
+	{ "blacklist_exceptions {\ndevice {\nvendor \"(A\"\n}\n}", PLAN_NOT_IMPORTED, "no regular expression (" },
 	{ "blacklist {\ndevnode \"*\"\n}", PLAN_NOT_NEEDED, "left alone for its name" },
 	{ "blacklist {\nno_path_retry 5\n}", PLAN_NOT_NEEDED, "do not know it" },
-	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_TAKEN, "no-path-timeout = 60000\n" },
-	{ "defaults\n{\nuser_friendly_names 1\n}", PLAN_TAKEN, "name-prefix = mpath\n" },
+	{ "defaults{\nno_path_retry 12#a minute\n}", PLAN_IMPORTED, "no-path-timeout = 60000\n" },
+	{ "defaults\n{\nuser_friendly_names 1\n}", PLAN_IMPORTED, "name-prefix = mpath\n" },
 	{ "multipaths\n{\nmultipath\n{\nwwid 3600a\nalias a\n}\nmultipath{\nwwid 3600b\nalias b\n}\n}",
-	  PLAN_TAKEN, "[map 3600a]\nname = a\n\n[map 3600b]\nname = b\n" },
+	  PLAN_IMPORTED, "[map 3600a]\nname = a\n\n[map 3600b]\nname = b\n" },
 	{ "multipaths {\nmultipath {\nwwid 3600a\nalias a\nfailback manual\n}\n"
 	  "multipath {\nwwid 3600a\nalias b\n}\n}",
-	  PLAN_TAKEN, "[map 3600a]\nname = b\nfailback = manual\n" },
+	  PLAN_IMPORTED, "[map 3600a]\nname = b\nfailback = manual\n" },
 	{ "devices {\ndevice {\nvendor A\nproduct B\nno_path_retry fail\n}\n"
 	  "device {\nvendor A\nproduct B\nno_path_retry queue\n}\n}",
-	  PLAN_TAKEN, "no-path = queue\n" },
+	  PLAN_IMPORTED, "no-path = queue\n" },
 };
 
 static void check_row(const char *root, const struct row *row)
@@ -229,13 +229,13 @@ static void check_row(const char *root, const struct row *row)
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = import(root, &plan);
 
-	if (row->verdict != PLAN_TAKEN)
-		assert_told(&plan, row->verdict, "", row->wanted);
+	if (row->verdict != PLAN_IMPORTED)
+		assert_reported(&plan, row->verdict, "", row->wanted);
 	else if (!strstr(text, row->wanted))
 		fail_msg("%s: no '%s' in:\n%s", row->given, row->wanted, text);
 }
 
-static void options_of_nodes(void **state)
+static void node_options_are_converted(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(node_rows); i++) {
 		char line[256];
@@ -246,7 +246,7 @@ static void options_of_nodes(void **state)
 	}
 }
 
-static void options_of_maps(void **state)
+static void multipath_conf_options_are_converted(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(conf_rows); i++) {
 		put_file(*state, "etc/multipath.conf", conf_rows[i].given);
@@ -256,7 +256,7 @@ static void options_of_maps(void **state)
 
 /* ---- complete configurations ---- */
 
-static void portals_of_a_target_are_one_login(void **state)
+static void portals_of_one_target_become_one_login(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
@@ -278,22 +278,22 @@ static void portals_of_a_target_are_one_login(void **state)
  * Creates a node record for the portal 192.0.2.<host> and the iface san<iface_number>. If @sid is
  * not 0, also creates a kernel session with that ID.
  */
-static void put_bound(const char *root, int host, int way, int sid)
+static void put_bound(const char *root, int host, int iface_number, int sid)
 {
 	char name[256], text[512];
 
-	snprintf(name, sizeof(name), "etc/iscsi/nodes/" TARGET "/192.0.2.%d,3260,1/san%d", host, way);
+	snprintf(name, sizeof(name), "etc/iscsi/nodes/" TARGET "/192.0.2.%d,3260,1/san%d", host, iface_number);
 	snprintf(text, sizeof(text),
 		 "node.name = " TARGET "\nnode.startup = automatic\niface.iscsi_ifacename = san%d\n"
 		 "iface.net_ifacename = ens%d\nnode.conn[0].address = 192.0.2.%d\n",
-		 way, way, host);
+		 iface_number, iface_number, host);
 	put_file(root, name, text);
 	if (sid == 0)
 		return;
 	snprintf(name, sizeof(name), "sys/class/iscsi_session/session%d/targetname", sid);
 	put_file(root, name, TARGET "\n");
 	snprintf(name, sizeof(name), "sys/class/iscsi_session/session%d/ifacename", sid);
-	snprintf(text, sizeof(text), "san%d\n", way);
+	snprintf(text, sizeof(text), "san%d\n", iface_number);
 	put_file(root, name, text);
 	snprintf(name, sizeof(name), "sys/class/iscsi_connection/connection%d:0/persistent_port", sid);
 	put_file(root, name, "3260\n");
@@ -303,7 +303,7 @@ static void put_bound(const char *root, int host, int way, int sid)
 	put_file(root, name, text);
 }
 
-static void two_interfaces_to_one_portal_are_taken(void **state)
+static void two_interfaces_to_one_portal_are_imported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
@@ -312,10 +312,10 @@ static void two_interfaces_to_one_portal_are_taken(void **state)
 	put_bound(*state, 10, 2, 0);
 	text = import(*state, &plan);
 	assert_non_null(strstr(text, LOGIN "portal = 192.0.2.10:3260\nfrom = ens1\nfrom = ens2\n"));
-	assert_told(&plan, PLAN_TAKEN, "by san2", "from = ens2");
+	assert_reported(&plan, PLAN_IMPORTED, "by san2", "from = ens2");
 }
 
-static bool binds(const char *root)
+static bool import_binds_interfaces(const char *root)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = import(root, &plan);
@@ -323,21 +323,21 @@ static bool binds(const char *root)
 	return strstr(text, "\nfrom = ") != NULL;
 }
 
-static void interfaces_are_taken_where_each_leads_to_each_portal(void **state)
+static void interfaces_are_bound_only_if_each_reaches_every_portal(void **state)
 {
 	put_bound(*state, 10, 1, 1);
-	assert_false(binds(*state));
+	assert_false(import_binds_interfaces(*state));
 	put_bound(*state, 11, 2, 2);
-	assert_false(binds(*state));
+	assert_false(import_binds_interfaces(*state));
 	put_bound(*state, 10, 2, 0); /* discovery creates these on two subnets */
 	put_bound(*state, 11, 1, 0);
-	assert_false(binds(*state));
+	assert_false(import_binds_interfaces(*state));
 	put_bound(*state, 10, 2, 3);
 	put_bound(*state, 11, 1, 4);
-	assert_true(binds(*state));
+	assert_true(import_binds_interfaces(*state));
 }
 
-static void interfaces_that_a_file_cannot_say_are_told(void **state)
+static void inexpressible_interface_bindings_are_reported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
@@ -345,13 +345,13 @@ static void interfaces_that_a_file_cannot_say_are_told(void **state)
 	put_bound(*state, 10, 2, 0);
 	put_bound(*state, 11, 1, 0);
 	free(import(*state, &plan));
-	assert_told(&plan, PLAN_TAKEN, "192.0.2.10:3260 by san1", "the routes");
-	assert_told(&plan, PLAN_LOST, "by san2", "--from");
+	assert_reported(&plan, PLAN_IMPORTED, "192.0.2.10:3260 by san1", "the routes");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "by san2", "--from");
 }
 
-static void secrets_have_files_of_their_own(void **state)
+static void secrets_are_written_to_separate_files(void **state)
 {
-	const char *folder = PLAN_SECRETS "/" TARGET;
+	const char *secret_prefix = PLAN_SECRETS "/" TARGET;
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
 	char path[512];
@@ -374,13 +374,13 @@ static void secrets_have_files_of_their_own(void **state)
 	put_file(*state, "etc/pathd/pathd.conf", "");
 	for (int i = 0; i < 2; i++) /* writing is idempotent */
 		assert_int_equal(import_write(&plan, *state, NULL), 0);
-	snprintf(path, sizeof(path), "%s%s.target-secret", (char *)*state, folder);
+	snprintf(path, sizeof(path), "%s%s.target-secret", (char *)*state, secret_prefix);
 	assert_int_equal(stat(path, &status), 0);
 	assert_int_equal(status.st_mode & 0777, 0600);
 	assert_int_equal(status.st_size, strlen("short"));
 }
 
-static void portals_with_other_credentials_are_told(void **state)
+static void differing_portal_credentials_are_reported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
@@ -390,11 +390,11 @@ static void portals_with_other_credentials_are_told(void **state)
 	put_node(*state, "192.0.2.11",
 		 "node.session.auth.username = joe\nnode.session.auth.password = othersecret1\n");
 	text = import(*state, &plan);
-	assert_told(&plan, PLAN_LOST, TARGET ": CHAP", "differs");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, TARGET ": CHAP", "differs");
 	assert_true(plan.lacks_login);
 }
 
-static void a_manual_node_counts_while_it_is_logged_in(void **state)
+static void manual_node_is_imported_only_if_logged_in(void **state)
 {
 	const char *manual = "node.startup = manual\n";
 	cleanup(plan_free) struct plan before = { 0 };
@@ -403,7 +403,7 @@ static void a_manual_node_counts_while_it_is_logged_in(void **state)
 
 	put_node(*state, "192.0.2.10", manual);
 	free(import(*state, &before));
-	assert_told(&before, PLAN_NOT_NEEDED, TARGET, "nobody is logged in");
+	assert_reported(&before, PLAN_NOT_NEEDED, TARGET, "nobody is logged in");
 	put_file(*state, "sys/class/iscsi_session/session3/targetname", TARGET "\n");
 	put_file(*state, "sys/class/iscsi_connection/connection3:0/persistent_address",
 		 "192.0.2.10\n");
@@ -434,7 +434,7 @@ static void put_session(const char *root, const char *iface, const char *secret)
 }
 
 /* Asserts that the login is imported completely, with @secret as its only secret. */
-static void assert_logs_in(const char *root, const char *secret)
+static void assert_login_imported(const char *root, const char *secret)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = import(root, &plan);
@@ -443,20 +443,20 @@ static void assert_logs_in(const char *root, const char *secret)
 	assert_int_equal(plan.secret_count, 1);
 	assert_string_equal(plan.secrets[0].text, secret);
 	for (size_t i = 0; i < plan.line_count; i++)
-		assert_int_not_equal(plan.lines[i].verdict, PLAN_LOST);
+		assert_int_not_equal(plan.lines[i].verdict, PLAN_NOT_IMPORTED);
 }
 
-static void a_session_has_what_no_record_says(void **state)
+static void running_session_supplies_missing_login_and_secret(void **state)
 {
 	put_session(*state, "pathd:400001370000:0:0001\n", "(null)\n");
 	assert_has(*state, LOGIN, false);
 	put_session(*state, "default\n", "a #secret= b\n");
-	assert_logs_in(*state, "a #secret= b");
+	assert_login_imported(*state, "a #secret= b");
 	put_node(*state, "192.0.2.10", "");
-	assert_logs_in(*state, "a #secret= b");
+	assert_login_imported(*state, "a #secret= b");
 }
 
-static void put_twin(const char *root, int tag, const char *iface, const char *startup,
+static void put_node_variant(const char *root, int tag, const char *iface, const char *startup,
 		     const char *secret)
 {
 	char name[256], text[512];
@@ -470,18 +470,18 @@ static void put_twin(const char *root, int tag, const char *iface, const char *s
 	put_file(root, name, text);
 }
 
-static void of_the_records_of_a_portal_the_one_in_use_counts(void **state)
+static void record_of_running_session_takes_precedence(void **state)
 {
 	put_session(*state, "san1\n", "(null)\n");
-	put_twin(*state, 1, "san1", "manual", "of-another-tag");
-	put_twin(*state, 2, "default", "manual", "of-another-way");
-	put_twin(*state, 2, "san1", "manual", "the-right-one");
-	assert_logs_in(*state, "the-right-one");
-	put_twin(*state, 1, "san1", "automatic", "");
-	assert_logs_in(*state, "the-right-one");
+	put_node_variant(*state, 1, "san1", "manual", "of-another-tag");
+	put_node_variant(*state, 2, "default", "manual", "of-another-way");
+	put_node_variant(*state, 2, "san1", "manual", "the-right-one");
+	assert_login_imported(*state, "the-right-one");
+	put_node_variant(*state, 1, "san1", "automatic", "");
+	assert_login_imported(*state, "the-right-one");
 }
 
-static void the_name_of_the_host_is_read_as_open_iscsi_does(void **state)
+static void initiator_name_is_parsed_like_open_iscsi(void **state)
 {
 	put_file(*state, "etc/iscsi/initiatorname.iscsi",
 		 " InitiatorName = iqn.2026-01.org.example:a\r\nInitiatorName=iqn.2026-01.org.example:b\n"
@@ -499,7 +499,7 @@ static void a_link_local_portal_keeps_its_interface(void **state)
 	assert_has(*state, "portal = [fe80::1]:3260\nfrom = ens1\n", true);
 }
 
-static void records_are_found_where_an_update_has_moved_them(void **state)
+static void records_are_found_in_var_lib_iscsi(void **state)
 {
 	put_file(*state, "etc/iscsi/ifaces/iface.example", "# an example\n");
 	put_file(*state, "etc/iscsi/nodes/.empty", "");
@@ -508,13 +508,13 @@ static void records_are_found_where_an_update_has_moved_them(void **state)
 	assert_has(*state, LOGIN, true);
 }
 
-static void a_boot_by_open_iscsi_is_told(void **state)
+static void open_iscsi_in_initramfs_is_reported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
 	put_file(*state, "etc/iscsi/iscsi.initramfs", "ISCSI_AUTO=true\n");
 	free(import(*state, &plan));
-	assert_told(&plan, PLAN_LOST, "iscsi.initramfs", "keep open-iscsi");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "iscsi.initramfs", "keep open-iscsi");
 }
 
 static void put_map(const char *root, const char *name)
@@ -523,7 +523,7 @@ static void put_map(const char *root, const char *name)
 	put_file(root, "sys/block/dm-0/dm/name", name);
 }
 
-static void a_binding_counts_where_it_names_the_map(void **state)
+static void binding_is_imported_only_if_map_uses_it(void **state)
 {
 	put_file(*state, "etc/multipath/bindings", "mpatha " WWID "\n");
 	put_file(*state, "etc/multipath/wwids", "/" WWID "/\n");
@@ -538,7 +538,7 @@ static void a_binding_counts_where_it_names_the_map(void **state)
 	assert_has(*state, "mpatha", false);
 }
 
-static void maps_keep_their_names(void **state)
+static void aliases_and_bindings_become_map_names(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
@@ -551,7 +551,7 @@ static void maps_keep_their_names(void **state)
 	text = import(*state, &plan);
 	assert_non_null(strstr(text, "[map " WWID "]\nname = data\n"));
 	assert_non_null(strstr(text, "[map 3600a]\nname = mpathb\n"));
-	assert_told(&plan, PLAN_NOT_NEEDED, "mpatha", "alias");
+	assert_reported(&plan, PLAN_NOT_NEEDED, "mpatha", "alias");
 }
 
 static void put_disk(void **state)
@@ -568,11 +568,11 @@ static void put_disk(void **state)
 	put_file(*state, "sys/block/sdb/device/vendor", "LIO-ORG \n");
 }
 
-static void exceptions_keep_their_maps(void **state)
+static void blacklist_exceptions_keep_maps_enabled(void **state)
 {
 	static const struct {
 		const char *listed, *excepted;
-		bool left_out;
+		bool excluded;
 	} rows[] = {
 		{ "devnode ^sd", "devnode ^sdb$", false },
 		{ "devnode ^sd", "wwid " WWID, true },
@@ -588,7 +588,7 @@ static void exceptions_keep_their_maps(void **state)
 		snprintf(text, sizeof(text), "blacklist {\n%s\n}\nblacklist_exceptions {\n%s\n}\n",
 			 rows[i].listed, rows[i].excepted);
 		put_file(*state, "etc/multipath.conf", text);
-		assert_has(*state, "use = no", rows[i].left_out);
+		assert_has(*state, "use = no", rows[i].excluded);
 		assert_has(*state, "exclude", false);
 	}
 	put_map(*state, "data\n");
@@ -596,7 +596,7 @@ static void exceptions_keep_their_maps(void **state)
 	assert_has(*state, "use = no", false);
 }
 
-static void a_disk_that_is_left_alone_is_known_by_its_unit(void **state)
+static void blacklisted_devnode_is_excluded_by_wwid(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
@@ -608,7 +608,7 @@ static void a_disk_that_is_left_alone_is_known_by_its_unit(void **state)
 	assert_null(strstr(text, "5000"));
 }
 
-static void so_is_one_of_another_transport_that_has_two_paths(void **state)
+static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
@@ -618,12 +618,12 @@ static void so_is_one_of_another_transport_that_has_two_paths(void **state)
 	assert_has(*state, "[map 35000]\nuse = no\n", true);
 	put_file(*state, "sys/block/sdb/device/wwid", "t10.LIO-ORG one\n");
 	free(import(*state, &plan));
-	assert_told(&plan, PLAN_LOST, "devnode", "sdb has no number");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "devnode", "sdb has no number");
 	put_file(*state, "sys/block/sdb/holders/dm-0/dm/uuid", "mpath-1LIO-ORG_one\n");
 	plan_free(&plan);
 	free(import(*state, &plan));
 	for (size_t i = 0; i < plan.line_count; i++)
-		assert_int_not_equal(plan.lines[i].verdict, PLAN_LOST);
+		assert_int_not_equal(plan.lines[i].verdict, PLAN_NOT_IMPORTED);
 }
 
 #define SESSION_DISK(session, lun, name) \
@@ -632,7 +632,7 @@ static void so_is_one_of_another_transport_that_has_two_paths(void **state)
 static bool is_reported(const struct plan *plan, const char *disk)
 {
 	for (size_t i = 0; i < plan->line_count; i++)
-		if (plan->lines[i].verdict == PLAN_LOST && strstr(plan->lines[i].what, disk))
+		if (plan->lines[i].verdict == PLAN_NOT_IMPORTED && strstr(plan->lines[i].what, disk))
 			return true;
 	return false;
 }
@@ -667,7 +667,7 @@ static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **
 	assert_false(is_reported(&plan, "sdh"));
 }
 
-static void maps_of_other_transports_have_somebody(void **state)
+static void non_iscsi_map_enables_all_transports(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = NULL;
@@ -679,7 +679,7 @@ static void maps_of_other_transports_have_somebody(void **state)
 	assert_non_null(strstr(text, "[claim]\ntransports = auto\n"));
 }
 
-static void what_maps_of_other_transports_lose_is_told(void **state)
+static void limitations_of_non_iscsi_maps_are_reported(void **state)
 {
 	static const struct {
 		const char *disk, *why;
@@ -703,23 +703,23 @@ static void what_maps_of_other_transports_lose_is_told(void **state)
 			 strrchr(rows[i].disk, '/'));
 		assert_int_equal(symlink(path, link), 0);
 		free(import(*state, &plan));
-		assert_told(&plan, PLAN_LOST, "", rows[i].why);
+		assert_reported(&plan, PLAN_NOT_IMPORTED, "", rows[i].why);
 		assert_int_equal(plan.lacks_map, rows[i].lacks_map);
 		unlink(link);
 	}
 }
 
-static void logins_to_all_that_a_portal_finds_are_told(void **state)
+static void use_discoveryd_is_reported(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
 	put_file(*state, "etc/iscsi/send_targets/192.0.2.10,3260/st_config",
 		 "discovery.sendtargets.address = 192.0.2.10\ndiscovery.sendtargets.use_discoveryd = Yes\n");
 	free(import(*state, &plan));
-	assert_told(&plan, PLAN_LOST, "discovery at 192.0.2.10", "use_discoveryd");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "discovery at 192.0.2.10", "use_discoveryd");
 }
 
-static void nothing_comes_of_nothing(void **state)
+static void empty_root_gives_empty_plan(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(freep) char *text = import(*state, &plan);
@@ -733,31 +733,31 @@ static void nothing_comes_of_nothing(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(options_of_nodes),
-		TEST(options_of_maps),
-		TEST(portals_of_a_target_are_one_login),
-		TEST(two_interfaces_to_one_portal_are_taken),
-		TEST(interfaces_are_taken_where_each_leads_to_each_portal),
-		TEST(interfaces_that_a_file_cannot_say_are_told),
-		TEST(secrets_have_files_of_their_own),
-		TEST(portals_with_other_credentials_are_told),
-		TEST(a_manual_node_counts_while_it_is_logged_in),
-		TEST(a_session_has_what_no_record_says),
-		TEST(of_the_records_of_a_portal_the_one_in_use_counts),
-		TEST(the_name_of_the_host_is_read_as_open_iscsi_does),
+		TEST(node_options_are_converted),
+		TEST(multipath_conf_options_are_converted),
+		TEST(portals_of_one_target_become_one_login),
+		TEST(two_interfaces_to_one_portal_are_imported),
+		TEST(interfaces_are_bound_only_if_each_reaches_every_portal),
+		TEST(inexpressible_interface_bindings_are_reported),
+		TEST(secrets_are_written_to_separate_files),
+		TEST(differing_portal_credentials_are_reported),
+		TEST(manual_node_is_imported_only_if_logged_in),
+		TEST(running_session_supplies_missing_login_and_secret),
+		TEST(record_of_running_session_takes_precedence),
+		TEST(initiator_name_is_parsed_like_open_iscsi),
 		TEST(a_link_local_portal_keeps_its_interface),
-		TEST(records_are_found_where_an_update_has_moved_them),
-		TEST(a_boot_by_open_iscsi_is_told),
-		TEST(a_binding_counts_where_it_names_the_map),
-		TEST(maps_keep_their_names),
-		TEST(exceptions_keep_their_maps),
-		TEST(a_disk_that_is_left_alone_is_known_by_its_unit),
-		TEST(so_is_one_of_another_transport_that_has_two_paths),
+		TEST(records_are_found_in_var_lib_iscsi),
+		TEST(open_iscsi_in_initramfs_is_reported),
+		TEST(binding_is_imported_only_if_map_uses_it),
+		TEST(aliases_and_bindings_become_map_names),
+		TEST(blacklist_exceptions_keep_maps_enabled),
+		TEST(blacklisted_devnode_is_excluded_by_wwid),
+		TEST(blacklisted_non_iscsi_lun_with_two_paths_is_excluded),
 		TEST(used_plain_disks_are_reported_if_their_session_can_have_maps),
-		TEST(maps_of_other_transports_have_somebody),
-		TEST(what_maps_of_other_transports_lose_is_told),
-		TEST(logins_to_all_that_a_portal_finds_are_told),
-		TEST(nothing_comes_of_nothing),
+		TEST(non_iscsi_map_enables_all_transports),
+		TEST(limitations_of_non_iscsi_maps_are_reported),
+		TEST(use_discoveryd_is_reported),
+		TEST(empty_root_gives_empty_plan),
 	};
 
 	return cmocka_run_group_tests_name("import", tests, NULL, NULL);

@@ -21,7 +21,7 @@ struct row {
 	const char *name;
 	const char *from;
 	int code;
-	const char *says; /* interface name, or substring of the error */
+	const char *expected_text; /* interface name, or substring of the error */
 };
 
 static const struct row rows[] = {
@@ -49,19 +49,19 @@ static void find(void **state)
 		code = interface_find(row->from, name, &fault);
 	assert_int_equal(code, row->code);
 	if (code == 0)
-		assert_string_equal(name, row->says);
-	else if (!strstr(fault.text, row->says))
+		assert_string_equal(name, row->expected_text);
+	else if (!strstr(fault.text, row->expected_text))
 		fail_msg("%s", fault.text);
 }
 
-static void names_and_addresses_can_be_the_same(void **state)
+static void name_and_address_of_one_interface_match(void **state)
 {
 	assert_true(interface_same("lo", "127.0.0.1"));
 	assert_true(interface_same("gone0", "gone0"));
 	assert_false(interface_same("lo", "gone0"));
 }
 
-static void a_socket_is_bound(void **state)
+static void socket_is_bound_to_interface_of_address(void **state)
 {
 	cleanup(closep) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct fault fault;
@@ -111,7 +111,7 @@ static void expect_links(const char *routes, const char *host, const char *expec
 	assert_string_equal(found, expected);
 }
 
-static void links_have_no_router_between(void **state)
+static void only_routes_without_gateway_are_on_link(void **state)
 {
 	expect_links(routes4, "10.0.0.7", "eth0 eth1 ");
 	expect_links(routes4, "10.0.1.7", "eth2 ");
@@ -125,9 +125,9 @@ static void links_have_no_router_between(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 3] = {
-		[ARRAY_SIZE(rows)] = cmocka_unit_test(names_and_addresses_can_be_the_same),
-		cmocka_unit_test(a_socket_is_bound),
-		cmocka_unit_test(links_have_no_router_between),
+		[ARRAY_SIZE(rows)] = cmocka_unit_test(name_and_address_of_one_interface_match),
+		cmocka_unit_test(socket_is_bound_to_interface_of_address),
+		cmocka_unit_test(only_routes_without_gateway_are_on_link),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -50,13 +50,13 @@
 	{                                                                        \
 		call, "{\"parameters\":{\"results\":[{\"what\":\"x\"," rest "}]}}" \
 	}
-#define WHICH "[iface: default, target: " T ", portal: 192.0.2.10,3260]"
+#define NODE_LABEL "[iface: default, target: " T ", portal: 192.0.2.10,3260]"
 
 struct row {
 	const char *name;
 	const char *before; /* setup commands, each terminated by ';' */
 	const char *line;
-	struct fake_answer answers[FAKE_ANSWERS_MAX];
+	struct fake_reply answers[FAKE_REPLIES_MAX];
 	int status;
 	const char *out;    /* complete standard output */
 	const char *errors; /* substring of standard error; "": must be empty */
@@ -327,7 +327,7 @@ static const struct row rows[] = {
 	  "-m node -T " T " -p 192.0.2.10 -l",
 	  { KERNEL, NO_SESSIONS, RESULT("Login", "\"ok\":true,\"session\":0") },
 	  0,
-	  "Logging in to " WHICH "\nLogin to " WHICH " successful.\n",
+	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "\"options\":{\"auth\":\"chap\",\"user\":\"u\",\"secret\":\"secret-secret\","
 	  "\"scan\":\"wanted\"}" },
@@ -344,7 +344,7 @@ static const struct row rows[] = {
 	  "-m node -l",
 	  { KERNEL, NO_SESSIONS, RESULT("Login", "\"ok\":true,\"unchanged\":true") },
 	  15,
-	  "Logging in to " WHICH "\n",
+	  "Logging in to " NODE_LABEL "\n",
 	  "initiator reported error (15 - session exists)",
 	  "" },
 	{ "a wrong secret",
@@ -354,7 +354,7 @@ static const struct row rows[] = {
 	    RESULT("Login", "\"ok\":false,\"fault\":{\"reason\":\"no\",\"code\":13,"
 			    "\"cause\":\"login-unauthenticated\"}") },
 	  24,
-	  "Logging in to " WHICH "\n",
+	  "Logging in to " NODE_LABEL "\n",
 	  "(24 - iSCSI login failed due to authorization failure)",
 	  "" },
 	{ "a session that is in before its maps",
@@ -365,7 +365,7 @@ static const struct row rows[] = {
 	    TWO_SESSIONS,
 	    { "Login", NULL } },
 	  0,
-	  "Logging in to " WHICH "\nLogin to " WHICH " successful.\n",
+	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "" },
 	{ "one that takes longer to be in",
@@ -377,7 +377,7 @@ static const struct row rows[] = {
 	    TWO_SESSIONS,
 	    { "Login", NULL } },
 	  0,
-	  "Logging in to " WHICH "\nLogin to " WHICH " successful.\n",
+	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "" },
 	{ "a login that nobody waits for",
@@ -385,7 +385,7 @@ static const struct row rows[] = {
 	  "-m node -l --no_wait",
 	  { KERNEL, NO_SESSIONS, { "Login", NULL } },
 	  0,
-	  "Logging in to " WHICH "\nLogin to " WHICH " successful.\n",
+	  "Logging in to " NODE_LABEL "\nLogin to " NODE_LABEL " successful.\n",
 	  "",
 	  "" },
 	{ "a login that gives no disk",
@@ -496,14 +496,14 @@ static int run(const char *line, FILE *out, FILE *errors)
 	return adm_main(argc, argv, out, errors);
 }
 
-static void run_before(const char *lines, FILE *nowhere)
+static void run_before(const char *lines, FILE *dev_null)
 {
 	char text[1024];
 	char *rest = NULL;
 
 	snprintf(text, sizeof(text), "%s", lines);
 	for (char *line = strtok_r(text, ";", &rest); line; line = strtok_r(NULL, ";", &rest))
-		assert_int_equal(run(line, nowhere, nowhere), 0);
+		assert_int_equal(run(line, dev_null, dev_null), 0);
 }
 
 static void check_row(void **state)
@@ -516,18 +516,18 @@ static void check_row(void **state)
 	size_t out_size, errors_size;
 	FILE *out_file = open_memstream(&out, &out_size);
 	FILE *errors_file = open_memstream(&errors, &errors_size);
-	FILE *nowhere = fopen("/dev/null", "w");
+	FILE *dev_null = fopen("/dev/null", "w");
 	int status;
 
 	assert_non_null(mkdtemp(root));
 	snprintf(command, sizeof(command), "mkdir -p %s/etc", root);
 	assert_int_equal(system(command), 0);
 	setenv("PATHD_ISCSI_ROOT", root, 1);
-	run_before(row->before, nowhere);
+	run_before(row->before, dev_null);
 	status = run(row->line, out_file, errors_file);
 	fclose(out_file);
 	fclose(errors_file);
-	fclose(nowhere);
+	fclose(dev_null);
 	calls = fake_pathd_stop(daemon);
 	snprintf(command, sizeof(command), "rm -rf %s", root);
 	assert_int_equal(system(command), 0);
@@ -548,8 +548,8 @@ static void check_row(void **state)
 
 static void check_scan(const char *which, const char *expected)
 {
-	char folder[] = "/tmp/iscsiadm-test-XXXXXX";
-	const struct fake_answer answers[] = {
+	char dir[] = "/tmp/iscsiadm-test-XXXXXX";
+	const struct fake_reply answers[] = {
 		{ "ListSessions",
 		  "{\"parameters\":{\"sessions\":["
 		  SESSION("0", "3", "192.0.2.10:3260", "1",
@@ -559,34 +559,34 @@ static void check_scan(const char *which, const char *expected)
 		{ 0 },
 	};
 	struct fake_pathd *daemon = fake_pathd_start(answers);
-	FILE *nowhere = fopen("/dev/null", "w");
-	char text[300], line[40], said[16] = "";
+	FILE *dev_null = fopen("/dev/null", "w");
+	char text[300], line[40], written[16] = "";
 	FILE *scan;
 
-	assert_non_null(mkdtemp(folder));
-	snprintf(text, sizeof(text), "mkdir -p %s/" DISK " && touch %s/" DISK "/rescan", folder, folder);
+	assert_non_null(mkdtemp(dir));
+	snprintf(text, sizeof(text), "mkdir -p %s/" DISK " && touch %s/" DISK "/rescan", dir, dir);
 	assert_int_equal(system(text), 0);
-	setenv("PATHD_SYSFS", folder, 1);
+	setenv("PATHD_SYSFS", dir, 1);
 	snprintf(line, sizeof(line), "-m session -r %s -R", which);
-	assert_int_equal(run(line, nowhere, nowhere), 0);
+	assert_int_equal(run(line, dev_null, dev_null), 0);
 	unsetenv("PATHD_SYSFS");
-	fclose(nowhere);
+	fclose(dev_null);
 	free(fake_pathd_stop(daemon));
-	snprintf(text, sizeof(text), "%s/class/scsi_host/host7/scan", folder);
+	snprintf(text, sizeof(text), "%s/class/scsi_host/host7/scan", dir);
 	scan = fopen(text, "r");
 	if (scan) {
-		assert_non_null(fgets(said, sizeof(said), scan));
+		assert_non_null(fgets(written, sizeof(written), scan));
 		fclose(scan);
 	}
-	assert_string_equal(said, expected);
-	snprintf(text, sizeof(text), "grep -qx 1 %s/" DISK "/rescan", folder);
+	assert_string_equal(written, expected);
+	snprintf(text, sizeof(text), "grep -qx 1 %s/" DISK "/rescan", dir);
 	assert_int_equal(system(text), 0); /* the disk's capacity is reread */
-	snprintf(text, sizeof(text), "rm -r %s", folder);
+	snprintf(text, sizeof(text), "rm -r %s", dir);
 	assert_int_equal(system(text), 0);
 }
 
 /* If a session attaches only explicitly requested LUNs, a rescan must scan for all LUNs. */
-static void a_rescan_finds_all_units(void **state)
+static void rescan_finds_all_luns(void **state)
 {
 	check_scan("3", "- - -\n");
 	check_scan("4", ""); /* pathd already attaches all LUNs of this session */
@@ -594,7 +594,7 @@ static void a_rescan_finds_all_units(void **state)
 
 /* ---- parsing of session lines by callers ---- */
 
-static void an_address_may_be_written_in_full(void **state)
+static void uncompressed_ipv6_address_matches(void **state)
 {
 	const struct adm_portal full = { .address = "2001:DB8:0:0:0:0:0:5", .port = 3260 };
 	struct adm_portal wanted;
@@ -605,7 +605,7 @@ static void an_address_may_be_written_in_full(void **state)
 	assert_false(adm_portal_matches(&wanted, &full));
 }
 
-static void callers_read_a_session(void **state)
+static void session_line_matches_callers_patterns(void **state)
 {
 	static const char line[] = "tcp: [3] 192.0.2.10:3260,1 " T " (non-flash)";
 	static const struct {
@@ -636,7 +636,7 @@ static void callers_read_a_session(void **state)
 
 /* ---- exit statuses ---- */
 
-static void faults_have_their_status(void **state)
+static void errors_map_to_exit_statuses(void **state)
 {
 	static const struct {
 		int cause;
@@ -656,7 +656,7 @@ static void faults_have_their_status(void **state)
 		{ CAUSE_MAP_IN_USE, -EBUSY, ADM_IN_USE },
 		{ CAUSE_NO_DAEMON, -ENOENT, ADM_NO_DAEMON },
 		{ CAUSE_NOT_IN_GROUP, -EACCES, ADM_NOT_ALLOWED },
-		{ CAUSE_DAEMON_SILENT, -ETIMEDOUT, ADM_DAEMON_LOST },
+		{ CAUSE_DAEMON_TIMEOUT, -ETIMEDOUT, ADM_DAEMON_LOST },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
@@ -674,7 +674,7 @@ static void faults_have_their_status(void **state)
  * Connections of earlier callers fill the listen backlog even after they are closed, so a blocking
  * connect() would wait indefinitely.
  */
-static void a_full_queue_holds_up_nobody(void **state)
+static void call_times_out_if_listen_backlog_is_full(void **state)
 {
 	char path[] = "/tmp/iscsiadm-test-XXXXXX";
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
@@ -694,7 +694,7 @@ static void a_full_queue_holds_up_nobody(void **state)
 		code = connect(caller, (struct sockaddr *)&address, sizeof(address));
 		close(caller);
 	}
-	assert_int_equal(pathd_ask(path, "GetVersion", NULL, 10, &answer, &fault), -ETIMEDOUT);
+	assert_int_equal(pathd_call(path, "GetVersion", NULL, 10, &answer, &fault), -ETIMEDOUT);
 	assert_int_equal(adm_status_of(&fault), ADM_DAEMON_LOST);
 	close(listener);
 	unlink(path);
@@ -709,10 +709,10 @@ int main(void)
 		tests[i].test_func = check_row;
 		tests[i].initial_state = (void *)&rows[i];
 	}
-	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(callers_read_a_session);
-	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(faults_have_their_status);
-	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(a_full_queue_holds_up_nobody);
-	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(an_address_may_be_written_in_full);
-	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(a_rescan_finds_all_units);
+	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(session_line_matches_callers_patterns);
+	tests[ARRAY_SIZE(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(errors_map_to_exit_statuses);
+	tests[ARRAY_SIZE(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(call_times_out_if_listen_backlog_is_full);
+	tests[ARRAY_SIZE(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(uncompressed_ipv6_address_matches);
+	tests[ARRAY_SIZE(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(rescan_finds_all_luns);
 	return cmocka_run_group_tests_name("iscsiadm", tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@
 #define NODE "iqn.2026-01.org.example:node"
 #define DISK "iqn.2026-01.org.example:disk"
 
-static void slot_by_slot(void **state)
+static void each_slot_has_a_distinct_stable_isid(void **state)
 {
 	struct isids *isids = isids_new(0xabcdef, NULL, 0);
 	struct store_isid first;
@@ -43,7 +43,7 @@ static void slot_by_slot(void **state)
 	isids_free(isids);
 }
 
-static void targets_share_slot_numbers(void **state)
+static void same_slot_has_same_isid_on_all_targets(void **state)
 {
 	struct isids *isids = isids_new(1, NULL, 0);
 	struct store_isid one;
@@ -57,7 +57,7 @@ static void targets_share_slot_numbers(void **state)
 	isids_free(isids);
 }
 
-static void stored_ones_stay(void **state)
+static void stored_isids_are_kept(void **state)
 {
 	/* These ISIDs could stem from an earlier host random value or another assignment scheme. */
 	static const struct store_isid stored[] = {
@@ -80,7 +80,7 @@ static void stored_ones_stay(void **state)
 	isids_free(isids);
 }
 
-static void what_the_kernel_has_is_kept(void **state)
+static void kernel_isid_is_adopted_unless_it_conflicts(void **state)
 {
 	static const struct store_isid stored[] = {
 		{ NODE, DISK, 0, { { 0x80, 1, 2, 3, 0, 9 } } },
@@ -92,11 +92,11 @@ static void what_the_kernel_has_is_kept(void **state)
 	struct store_isid out;
 	bool is_new;
 
-	assert_int_equal(isids_keep(isids, &stored[0], &is_new), 0);
+	assert_int_equal(isids_adopt(isids, &stored[0], &is_new), 0);
 	assert_false(is_new);
-	assert_int_equal(isids_keep(isids, &same_slot, &is_new), -EEXIST);
-	assert_int_equal(isids_keep(isids, &same_isid, &is_new), -EEXIST);
-	assert_int_equal(isids_keep(isids, &other, &is_new), 0);
+	assert_int_equal(isids_adopt(isids, &same_slot, &is_new), -EEXIST);
+	assert_int_equal(isids_adopt(isids, &same_isid, &is_new), -EEXIST);
+	assert_int_equal(isids_adopt(isids, &other, &is_new), 0);
 	assert_true(is_new);
 	assert_int_equal(isids_choose(isids, NODE, DISK, 1, &out, &is_new), 0);
 	assert_memory_equal(&out.isid, &other.isid, sizeof(out.isid));
@@ -104,7 +104,7 @@ static void what_the_kernel_has_is_kept(void **state)
 }
 
 /* Administrators record session numbers, so the numbers must be stable. */
-static void a_slot_has_one_number_under_all_names(void **state)
+static void session_number_survives_initiator_rename(void **state)
 {
 	static const struct store_isid stored[] = {
 		{ NODE, DISK, 0, { { 0x80, 1, 2, 3, 0, 0 } } },
@@ -125,11 +125,11 @@ static void a_slot_has_one_number_under_all_names(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(slot_by_slot),
-		cmocka_unit_test(targets_share_slot_numbers),
-		cmocka_unit_test(stored_ones_stay),
-		cmocka_unit_test(what_the_kernel_has_is_kept),
-		cmocka_unit_test(a_slot_has_one_number_under_all_names),
+		cmocka_unit_test(each_slot_has_a_distinct_stable_isid),
+		cmocka_unit_test(same_slot_has_same_isid_on_all_targets),
+		cmocka_unit_test(stored_isids_are_kept),
+		cmocka_unit_test(kernel_isid_is_adopted_unless_it_conflicts),
+		cmocka_unit_test(session_number_survives_initiator_rename),
 	};
 
 	return cmocka_run_group_tests_name("isids", tests, NULL, NULL);

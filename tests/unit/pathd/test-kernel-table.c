@@ -16,16 +16,16 @@
 #define PATHS 3
 
 /** The state of one path before the table is built. */
-struct known {
+struct path_input {
 	bool usable, admitted;
 	dev_t device;
 	uint64_t sectors;
 	bool listed; /* was in the previous table */
 };
 
-struct row {
+struct table_case {
 	const char *name;
-	struct known paths[PATHS];
+	struct path_input paths[PATHS];
 	uint64_t wanted, present;
 	uint64_t size;        /* expected size of the table */
 	const char *expected; /* for each path: A usable, F failed, - omitted */
@@ -33,7 +33,7 @@ struct row {
 
 #define GOOD(device_, sectors_) { true, true, device_, sectors_, true }
 
-static const struct row rows[] = {
+static const struct table_case rows[] = {
 	{ "all good", { GOOD(1, 100), GOOD(2, 100), GOOD(3, 100) }, 100, 100, 100, "AAA" },
 	{ "a path without a device is left out",
 	  { GOOD(1, 100), { true, true, 0, 0, false }, GOOD(3, 100) }, 100, 100, 100, "A-A" },
@@ -65,7 +65,7 @@ static const struct row rows[] = {
 };
 
 /* Cases for maps with reservations, where it matters that a table load activates all paths. */
-static const struct row guarded_rows[] = {
+static const struct table_case guarded_rows[] = {
 	{ "protected: a path comes when it is let in",
 	  { GOOD(1, 100), { false, true, 2, 100, false } }, 100, 100, 100, "A--" },
 	{ "protected: one that is taken out keeps its place",
@@ -75,23 +75,23 @@ static const struct row guarded_rows[] = {
 	  100, "A-A" },
 };
 
-static void fill(struct kernel_path *path, size_t index, const struct known *known)
+static void fill(struct kernel_path *path, size_t index, const struct path_input *path_input)
 {
 	memset(path, 0, sizeof(*path));
 	path->path = (struct plane_path){
 		.path_id = (uint32_t)index + 10,
-		.usable = known->usable,
+		.usable = path_input->usable,
 		.admission = (uint32_t)index + 20,
 		.group = (uint32_t)index + 30,
 		.weight = (uint32_t)index + 40,
 	};
-	path->admitted = known->admitted;
-	path->reachable = known->admitted;
-	path->away = !known->admitted;
-	path->device = known->device;
+	path->admitted = path_input->admitted;
+	path->reachable = path_input->admitted;
+	path->away = !path_input->admitted;
+	path->device = path_input->device;
 	path->sequence = index + 50;
-	path->size_sectors = known->sectors;
-	path->listed = known->listed;
+	path->size_sectors = path_input->sectors;
+	path->listed = path_input->listed;
 }
 
 static void check_path(const struct kernel_path *path, const struct dm_maps_path *given)
@@ -106,21 +106,21 @@ static void check_path(const struct kernel_path *path, const struct dm_maps_path
 	assert_int_equal(given->away, path->away);
 }
 
-static void check(const struct row *row, bool guarded)
+static void check(const struct table_case *table_case, bool guarded)
 {
 	struct kernel_path paths[PATHS];
 	struct kernel_table table;
 	size_t count = 0;
 
 	for (size_t i = 0; i < PATHS; i++) {
-		fill(&paths[i], i, &row->paths[i]);
+		fill(&paths[i], i, &table_case->paths[i]);
 		paths[i].guarded = guarded;
 	}
-	kernel_table_make(paths, PATHS, row->wanted, row->present, &table);
-	assert_int_equal(table.size_sectors, row->size);
+	kernel_table_make(paths, PATHS, table_case->wanted, table_case->present, &table);
+	assert_int_equal(table.size_sectors, table_case->size);
 	for (size_t i = 0; i < PATHS; i++) {
-		assert_int_equal(paths[i].listed, row->expected[i] != '-');
-		assert_int_equal(paths[i].usable, row->expected[i] == 'A');
+		assert_int_equal(paths[i].listed, table_case->expected[i] != '-');
+		assert_int_equal(paths[i].usable, table_case->expected[i] == 'A');
 		if (paths[i].listed)
 			check_path(&paths[i], &table.paths[count++]);
 	}
@@ -137,22 +137,22 @@ static void check_guarded_row(void **state)
 	check(*state, true);
 }
 
-static void a_size_is_asked_once(void **state)
+static void size_is_requested_once_per_value_and_login(void **state)
 {
 	struct kernel_path path;
 
-	fill(&path, 0, &(struct known)GOOD(1, 100));
-	assert_false(kernel_path_ask_size(&path, 100, 5));
-	assert_true(kernel_path_ask_size(&path, 200, 5));
-	assert_false(kernel_path_ask_size(&path, 200, 5));
+	fill(&path, 0, &(struct path_input)GOOD(1, 100));
+	assert_false(kernel_path_needs_rescan(&path, 100, 5));
+	assert_true(kernel_path_needs_rescan(&path, 200, 5));
+	assert_false(kernel_path_needs_rescan(&path, 200, 5));
 	/* the size may be available after a new login */
-	assert_true(kernel_path_ask_size(&path, 200, 6));
-	assert_true(kernel_path_ask_size(&path, 300, 6));
+	assert_true(kernel_path_needs_rescan(&path, 200, 6));
+	assert_true(kernel_path_needs_rescan(&path, 300, 6));
 	path.reachable = false;
-	assert_false(kernel_path_ask_size(&path, 400, 6));
+	assert_false(kernel_path_needs_rescan(&path, 400, 6));
 	path.reachable = true;
 	path.device = 0;
-	assert_false(kernel_path_ask_size(&path, 400, 6));
+	assert_false(kernel_path_needs_rescan(&path, 400, 6));
 }
 
 static void a_mismatched_path_is_left_out_and_rescanned_on_return(void **state)
@@ -160,7 +160,7 @@ static void a_mismatched_path_is_left_out_and_rescanned_on_return(void **state)
 	struct kernel_path path;
 	struct kernel_table table;
 
-	fill(&path, 0, &(struct known){ false, true, 1, 100, true });
+	fill(&path, 0, &(struct path_input){ false, true, 1, 100, true });
 	path.path.mismatched = true;
 	kernel_table_make(&path, 1, 100, 100, &table);
 	assert_int_equal(table.path_count, 0);
@@ -173,7 +173,7 @@ static void a_mismatched_path_is_left_out_and_rescanned_on_return(void **state)
 	assert_true(kernel_path_became_writable(&path, false));
 }
 
-static void add_rows(struct CMUnitTest *tests, const struct row *from, size_t count,
+static void add_rows(struct CMUnitTest *tests, const struct table_case *from, size_t count,
 		     CMUnitTestFunction run)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -187,7 +187,7 @@ int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(guarded_rows) + 2] = { 0 };
 
-	tests[0] = (struct CMUnitTest)cmocka_unit_test(a_size_is_asked_once);
+	tests[0] = (struct CMUnitTest)cmocka_unit_test(size_is_requested_once_per_value_and_login);
 	tests[1] = (struct CMUnitTest)cmocka_unit_test(
 		a_mismatched_path_is_left_out_and_rescanned_on_return);
 	add_rows(tests + 2, rows, ARRAY_SIZE(rows), check_row);

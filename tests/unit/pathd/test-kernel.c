@@ -24,13 +24,13 @@
 
 static struct rig rig;
 static struct plane_path paths[4];
-static unsigned int answers;
-static struct plane_result answer;
+static unsigned int completions;
+static struct plane_result last_result;
 
 static int set_up(void **state)
 {
 	memset(&rig, 0, sizeof(rig));
-	answers = 0;
+	completions = 0;
 	rig_start(&rig, false);
 	return 0;
 }
@@ -74,8 +74,8 @@ static void publish(uint32_t map_id, size_t count)
 
 static void on_done(struct plane_command *command, const struct plane_result *result)
 {
-	answers++;
-	answer = *result;
+	completions++;
+	last_result = *result;
 }
 
 static struct plane_command command(uint32_t session_id, uint64_t lun)
@@ -91,28 +91,28 @@ static void commands_wait_until_the_queue_runs(void **state)
 	plane_kernel.execute(rig.plane, &first);
 	plane_kernel.execute(rig.plane, &second);
 	rig_turn(&rig);
-	rig_heard(&rig, "attach 1; ");
+	rig_assert_log(&rig, "attach 1; ");
 	rig_attached(&rig, 1, 7);
-	rig_heard(&rig, "claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
+	rig_assert_log(&rig, "claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; ");
 }
 
-static void a_command_of_before_a_units_end_makes_no_disk(void **state)
+static void command_queued_before_lun_delete_creates_no_disk(void **state)
 {
 	struct plane_command before = command(1, 5), other = command(1, 6), after = command(1, 5);
 
 	rig_attach(&rig, 1, 7);
 	plane_kernel.execute(rig.plane, &before);
 	plane_kernel.execute(rig.plane, &other);
-	plane_kernel.unit_forget(rig.plane, 1, 5);
+	plane_kernel.lun_delete(rig.plane, 1, 5);
 	plane_kernel.execute(rig.plane, &after);
 	assert_true(before.no_new_disk);
 	assert_false(other.no_new_disk);
 	assert_false(after.no_new_disk);
-	plane_kernel.unit_forget(rig.plane, 1, 5);
+	plane_kernel.lun_delete(rig.plane, 1, 5);
 	assert_true(after.no_new_disk);
 	rig_run(&rig, 20);
 	rig_attached(&rig, 1, 7);
-	rig_heard(&rig, "attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
+	rig_assert_log(&rig, "attach 1; claim 101; limits 101: 30 and 5 s; revive 101; execute 101:5; execute 101:6; "
 			"execute 101:5; ");
 }
 
@@ -123,11 +123,11 @@ static void commands_are_refused_when_the_attach_fails(void **state)
 	rig_attach(&rig, 1, 7);
 	plane_kernel.execute(rig.plane, &waiting);
 	rig_down(&rig, 1, 7);
-	assert_int_equal(answers, 0);
+	assert_int_equal(completions, 0);
 	rig_turn(&rig);
-	assert_int_equal(answers, 1);
-	assert_int_equal(answer.outcome, PLANE_OUTCOME_NOT_SENT);
-	rig_heard(&rig, "attach 1; down 1 lost; ");
+	assert_int_equal(completions, 1);
+	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
+	rig_assert_log(&rig, "attach 1; down 1 lost; ");
 }
 
 static void commands_without_a_session_are_not_sent(void **state)
@@ -138,21 +138,21 @@ static void commands_without_a_session_are_not_sent(void **state)
 	rig_down(&rig, 1, 1);
 	plane_kernel.execute(rig.plane, &nobody);
 	plane_kernel.execute(rig.plane, &lost);
-	assert_int_equal(answers, 0);
+	assert_int_equal(completions, 0);
 	rig_turn(&rig);
-	assert_int_equal(answers, 2);
-	assert_int_equal(answer.outcome, PLANE_OUTCOME_NOT_SENT);
+	assert_int_equal(completions, 2);
+	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
-static void an_old_word_about_a_session_is_ignored(void **state)
+static void events_of_a_previous_nexus_are_ignored(void **state)
 {
 	rig_attach(&rig, 1, 7);
 	rig_attached(&rig, 1, 6);
 	rig_down(&rig, 1, 6);
-	rig_heard(&rig, "attach 1; ");
+	rig_assert_log(&rig, "attach 1; ");
 }
 
-static void a_session_is_attached_once(void **state)
+static void second_attach_fails_with_ebusy(void **state)
 {
 	const struct plane_session_config config = { .session_id = 1, .nexus = 2 };
 	const struct iscsi_negotiated negotiated = { 0 };
@@ -171,63 +171,63 @@ static void a_session_is_attached_once(void **state)
 
 /* ---- login bursts ---- */
 
-static void new_sessions_wait_for_the_last_of_many(void **state)
+static void new_sessions_wait_until_login_burst_ends(void **state)
 {
 	struct plane_command first = command(1, 5), last = command(2, 5);
 
-	rig_attach_crowded(&rig, 1, 1);
+	rig_attach_in_burst(&rig, 1, 1);
 	rig_attach(&rig, 2, 2);
 	plane_kernel.execute(rig.plane, &first);
 	plane_kernel.execute(rig.plane, &last);
 	rig_attached(&rig, 1, 1);
 	rig_attached(&rig, 2, 2);
 	rig_turn(&rig);
-	rig_heard(&rig, "attach 1; attach 2; claim 101; claim 102; ");
+	rig_assert_log(&rig, "attach 1; attach 2; claim 101; claim 102; ");
 	rig_run(&rig, 300);
-	rig_heard(&rig, "limits 101: 30 and 5 s; revive 101; execute 101:5; "
+	rig_assert_log(&rig, "limits 101: 30 and 5 s; revive 101; execute 101:5; "
 			"limits 102: 30 and 5 s; revive 102; execute 102:5; ");
 }
 
-static void a_session_that_comes_back_waits_for_nobody(void **state)
+static void reconnected_session_does_not_wait_for_login_burst(void **state)
 {
 	rig_up(&rig, 1, 1);
 	rig_down(&rig, 1, 1);
 	rig.log[0] = '\0';
-	rig_attach_crowded(&rig, 1, 2);
+	rig_attach_in_burst(&rig, 1, 2);
 	rig_attached(&rig, 1, 2);
-	rig_heard(&rig, "attach 1; limits 101: 30 and 5 s; revive 101; ");
+	rig_assert_log(&rig, "attach 1; limits 101: 30 and 5 s; revive 101; ");
 }
 
-static void a_session_lost_while_it_waits_stays_down(void **state)
+static void session_lost_during_login_burst_stays_down(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	rig_attach_crowded(&rig, 1, 1);
+	rig_attach_in_burst(&rig, 1, 1);
 	plane_kernel.execute(rig.plane, &waiting);
 	rig_attached(&rig, 1, 1);
 	rig_down(&rig, 1, 1);
 	rig_run(&rig, 300);
-	rig_heard(&rig, "attach 1; claim 101; down 1 lost; ");
-	assert_int_equal(answer.outcome, PLANE_OUTCOME_NOT_SENT);
+	rig_assert_log(&rig, "attach 1; claim 101; down 1 lost; ");
+	assert_int_equal(last_result.outcome, PLANE_OUTCOME_NOT_SENT);
 }
 
 /* ---- maps and devices ---- */
 
-static void a_map_is_made_when_a_device_is_there(void **state)
+static void map_is_created_when_first_disk_appears(void **state)
 {
 	rig_up(&rig, 1, 1);
 	rig_up(&rig, 2, 2);
 	rig_map(1, paths, 2, 5);
 	publish(1, 2);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_heard(&rig, "table 1: A; hold 1 for 6 s; ");
+	rig_assert_log(&rig, "table 1: A; hold 1 for 6 s; ");
 	assert_int_equal(rig.given[1].size_sectors, SECTORS);
 	assert_string_equal(rig.given[1].identity, "wwid");
 	rig_disk(&rig, 2, 1, 6, SECTORS); /* another LUN */
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 	rig_disk(&rig, 1, 2, 5, SECTORS);
-	rig_heard(&rig, "table 1: AA; hold 2 for 6 s; ");
+	rig_assert_log(&rig, "table 1: AA; hold 2 for 6 s; ");
 }
 
 static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
@@ -240,31 +240,31 @@ static void a_lost_session_fails_its_devices_in_all_maps_first(void **state)
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &second, NULL), 0);
 	rig.log[0] = '\0';
 	rig_down(&rig, 1, 1);
-	rig_heard(&rig, "fail 1 3; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1 3; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 	rig_down(&rig, 1, 1);
 	rig_turn(&rig);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
-static void lost_io_is_held_until_old_writes_are_over(void **state)
+static void unacked_io_is_held_until_writes_are_drained(void **state)
 {
 	uint64_t luns[2] = { 0 }, lun = 5;
 
 	rig.disks[0].writes = true;
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, luns, 2), 0);
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns, 2), 0);
 	rig_down(&rig, 1, 1);
-	rig_heard(&rig, "fail 1; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, luns, 2), 1);
+	rig_assert_log(&rig, "fail 1; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns, 2), 1);
 	assert_int_equal(luns[0], 5);
-	plane_kernel.session_proven(rig.plane, 1, 1, &lun); /* other LUNs may not be drained */
-	rig_heard(&rig, "");
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
-	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; ");
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
-	rig_heard(&rig, "");
+	plane_kernel.session_drained(rig.plane, 1, 1, &lun); /* other LUNs may not be drained */
+	rig_assert_log(&rig, "");
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; ");
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "");
 }
 
-#define MANY_DISKS (PLANE_LOST_MAX + 2)
+#define MANY_DISKS (PLANE_UNACKED_LUNS_MAX + 2)
 
 static void add_many_disks(void)
 {
@@ -275,63 +275,63 @@ static void add_many_disks(void)
 	}
 }
 
-static void of_many_units_those_with_writes_are_named(void **state)
+static void only_luns_with_writes_are_reported_as_unacked(void **state)
 {
-	uint64_t luns[PLANE_LOST_MAX] = { 0 };
+	uint64_t luns[PLANE_UNACKED_LUNS_MAX] = { 0 };
 
 	add_many_disks();
 	rig.disks[RIG_DISKS - 1].writes = true;
 	rig_down(&rig, 1, 1);
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, luns, PLANE_LOST_MAX), 1);
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, luns, PLANE_UNACKED_LUNS_MAX), 1);
 	assert_int_equal(luns[0], 1000 + RIG_DISKS - 1);
 }
 
-static void where_too_many_have_writes_the_first_are(void **state)
+static void unacked_lun_list_is_truncated_at_the_limit(void **state)
 {
-	uint64_t luns[PLANE_LOST_MAX] = { 0 };
+	uint64_t luns[PLANE_UNACKED_LUNS_MAX] = { 0 };
 
 	add_many_disks();
 	for (size_t i = RIG_DISKS - MANY_DISKS; i < RIG_DISKS; i++)
 		rig.disks[i].writes = true;
 	rig_down(&rig, 1, 1);
-	assert_true(plane_kernel.session_lost(rig.plane, 1, luns, PLANE_LOST_MAX) > PLANE_LOST_MAX);
-	for (size_t i = 0; i < PLANE_LOST_MAX; i++)
+	assert_true(plane_kernel.session_unacked_luns(rig.plane, 1, luns, PLANE_UNACKED_LUNS_MAX) > PLANE_UNACKED_LUNS_MAX);
+	for (size_t i = 0; i < PLANE_UNACKED_LUNS_MAX; i++)
 		assert_int_equal(luns[i], 1000 + RIG_DISKS - MANY_DISKS + i);
 }
 
-static void reads_that_were_lost_do_not_wait(void **state)
+static void unacked_reads_are_not_held(void **state)
 {
 	uint64_t lun;
 
 	rig_down(&rig, 1, 1);
-	rig_heard(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 0);
+	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 0);
 }
 
-static void a_long_hold_is_made_longer_in_time(void **state)
+static void io_hold_is_extended_before_it_expires(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	rig_run(&rig, 4499);
-	rig_heard(&rig, "fail 1; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1; down 1 lost; ");
 	rig_run(&rig, 1);
-	rig_heard(&rig, "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
+	rig_assert_log(&rig, "hold what 1 lost for 16 s; "); /* limited, because the daemon may exit */
 }
 
-static void a_barrier_that_takes_long_gets_its_turn(void **state)
+static void slow_ordered_read_throttles_other_paths(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	plane_kernel.session_barrier(rig.plane, 1, 5, true);
 	rig_run(&rig, 999);
-	rig_heard(&rig, "fail 1; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1; down 1 lost; ");
 	rig_run(&rig, 1);
-	rig_heard(&rig, "depth 102:5: 1; ");
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
-	rig_heard(&rig, "depth 102:5: 32; hold what 1 lost for 0 s; renew 101; ");
+	rig_assert_log(&rig, "depth 102:5: 1; ");
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "depth 102:5: 32; hold what 1 lost for 0 s; renew 101; ");
 }
 
-static void a_barrier_that_ends_leaves_that_of_another_unit(void **state)
+static void drain_of_one_lun_keeps_other_lun_throttled(void **state)
 {
 	uint64_t lun = 5;
 
@@ -340,29 +340,29 @@ static void a_barrier_that_ends_leaves_that_of_another_unit(void **state)
 	plane_kernel.session_barrier(rig.plane, 1, 5, true);
 	plane_kernel.session_barrier(rig.plane, 1, 6, true);
 	rig_run(&rig, 1200);
-	rig_heard(&rig, "fail 1; down 1 lost; depth 102:5: 1; depth 102:6: 1; ");
-	plane_kernel.session_proven(rig.plane, 1, 1, &lun);
-	rig_heard(&rig, "depth 102:5: 32; ");
+	rig_assert_log(&rig, "fail 1; down 1 lost; depth 102:5: 1; depth 102:6: 1; ");
+	plane_kernel.session_drained(rig.plane, 1, 1, &lun);
+	rig_assert_log(&rig, "depth 102:5: 32; ");
 	rig_run(&rig, 1000);
-	rig_heard(&rig, "depth 102:6: 1; "); /* for paths added in the meantime */
+	rig_assert_log(&rig, "depth 102:6: 1; "); /* for paths added in the meantime */
 	plane_kernel.session_barrier(rig.plane, 1, 6, false);
-	rig_heard(&rig, "depth 102:6: 32; ");
+	rig_assert_log(&rig, "depth 102:6: 32; ");
 }
 
 /* The kernel would keep the reduced queue depth, and the daemon may not restart soon. */
-static void a_daemon_that_ends_gives_paths_their_depth_back(void **state)
+static void daemon_exit_restores_queue_depth(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	plane_kernel.session_barrier(rig.plane, 1, 5, true);
 	rig_run(&rig, 1200);
-	rig_heard(&rig, "fail 1; down 1 lost; depth 102:5: 1; ");
+	rig_assert_log(&rig, "fail 1; down 1 lost; depth 102:5: 1; ");
 	rig_stop(&rig);
-	rig_heard(&rig, "depth 102: 32; ");
+	rig_assert_log(&rig, "depth 102: 32; ");
 	rig_start(&rig, false);
 }
 
-static void lost_io_that_is_not_held_is_told(void **state)
+static void failure_to_hold_unacked_io_is_reported(void **state)
 {
 	const struct fault fault = { .code = -EMFILE, .text = "no socket" };
 
@@ -370,10 +370,10 @@ static void lost_io_that_is_not_held_is_told(void **state)
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	rig.sessions_events->not_held(rig.owner, 1, &fault);
-	rig_heard(&rig, "fail 1; down 1 lost; unheld 1: no socket; ");
+	rig_assert_log(&rig, "fail 1; down 1 lost; unheld 1: no socket; ");
 }
 
-static void so_does_one_for_a_path_that_no_map_has_yet(void **state)
+static void slow_ordered_read_throttles_paths_without_map(void **state)
 {
 	rig_up(&rig, 1, 1);
 	rig_up(&rig, 2, 2);
@@ -383,10 +383,10 @@ static void so_does_one_for_a_path_that_no_map_has_yet(void **state)
 	rig_down(&rig, 1, 1);
 	plane_kernel.session_barrier(rig.plane, 1, 5, true);
 	rig_run(&rig, 1200);
-	rig_heard(&rig, "down 1 lost; depth 102:5: 1; ");
+	rig_assert_log(&rig, "down 1 lost; depth 102:5: 1; ");
 }
 
-static void lost_io_is_let_go_before_a_login_through_the_kernel(void **state)
+static void held_io_is_released_before_kernel_login(void **state)
 {
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
@@ -395,53 +395,53 @@ static void lost_io_is_let_go_before_a_login_through_the_kernel(void **state)
 	rig_down(&rig, 1, 1);
 	rig.log[0] = '\0';
 	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
-	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; login open 1; ");
+	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; login open 1; ");
 }
 
-static void maps_know_that_io_is_held_below_them(void **state)
+static void map_has_holds_io_set_until_drain(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
 	publish(1, 2);
 	assert_true(rig.given[1].holds_io);
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
 	rig_turn(&rig);
 	assert_false(rig.given[1].holds_io);
 }
 
-static void a_path_of_an_older_nexus_carries_nothing(void **state)
+static void path_of_a_previous_nexus_is_not_usable(void **state)
 {
 	rig_down(&rig, 1, 1);
 	rig_up(&rig, 1, 3);
 	publish(1, 2);
-	rig_heard(&rig, "table 1: FA; ");
+	rig_assert_log(&rig, "table 1: FA; ");
 	paths[0].nexus = 3;
 	publish(1, 2);
-	rig_heard(&rig, "table 1: AA; ");
+	rig_assert_log(&rig, "table 1: AA; ");
 }
 
-static void a_blocked_map_has_no_path_and_queues_nothing(void **state)
+static void blocked_map_fails_all_paths_and_does_not_queue(void **state)
 {
 	struct plane_map_config config = rig_map(1, paths, 2, 5);
 
 	config.no_path = PLANE_NO_PATH_QUEUE;
 	config.blocked = true;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "table 1: FF; ");
+	rig_assert_log(&rig, "table 1: FF; ");
 	assert_int_equal(rig.given[1].no_path, PLANE_NO_PATH_FAIL);
 	rig_down(&rig, 1, 1);
 	rig_up(&rig, 1, 3);
 	paths[0].nexus = 3;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "table 1: FF; "); /* also applies to a recovered path */
+	rig_assert_log(&rig, "table 1: FF; "); /* also applies to a recovered path */
 	config.blocked = false;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "table 1: AA; ");
+	rig_assert_log(&rig, "table 1: AA; ");
 	assert_int_equal(rig.given[1].no_path, PLANE_NO_PATH_QUEUE);
 }
 
 /* I/O to a session without a connection can only fail. During a login it may still succeed. */
-static void a_path_is_away_while_nobody_logs_in(void **state)
+static void path_is_unavailable_unless_login_is_in_progress(void **state)
 {
 	const struct plane_login_events none = { 0 };
 	struct fault fault = { 0 };
@@ -449,68 +449,68 @@ static void a_path_is_away_while_nobody_logs_in(void **state)
 	rig_down(&rig, 1, 1);
 	rig.log[0] = '\0';
 	publish(1, 2);
-	rig_heard(&rig, "table 1: fA; ");
+	rig_assert_log(&rig, "table 1: fA; ");
 	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
 	publish(1, 2);
-	rig_heard(&rig, "login open 1; table 1: FA; ");
+	rig_assert_log(&rig, "login open 1; table 1: FA; ");
 	plane_kernel.login_close(rig.plane, 1);
 	publish(1, 2);
-	rig_heard(&rig, "login close 1; table 1: fA; ");
+	rig_assert_log(&rig, "login close 1; table 1: fA; ");
 	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
 	rig_attach(&rig, 1, 3);
 	plane_kernel.login_close(rig.plane, 1);
 	publish(1, 2);
-	rig_heard(&rig, "login open 1; attach 1; login close 1; table 1: FA; ");
+	rig_assert_log(&rig, "login open 1; attach 1; login close 1; table 1: FA; ");
 }
 
-static void the_last_device_leaves_an_empty_table(void **state)
+static void removing_last_disk_publishes_empty_table(void **state)
 {
 	rig.disks[0].there = false;
 	rig.disks_events->removed(rig.owner, &rig.disks[0].disk);
 	rig_turn(&rig);
-	rig_heard(&rig, "device 1 is gone; table 1: A; end loans 101; hold 1 for 120 s; ");
+	rig_assert_log(&rig, "device 1 is gone; table 1: A; end loans 101; hold 1 for 120 s; ");
 	rig.disks[1].there = false;
 	rig.disks_events->removed(rig.owner, &rig.disks[1].disk);
 	rig_turn(&rig);
-	rig_heard(&rig, "device 2 is gone; table 1: none; end loans 102; hold 2 for 120 s; ");
+	rig_assert_log(&rig, "device 2 is gone; table 1: none; end loans 102; hold 2 for 120 s; ");
 }
 
-static void a_command_that_waits_long_may_wait_for_a_window(void **state)
+static void overdue_command_triggers_command_window_check(void **state)
 {
 	rig.disks_events->overdue(rig.owner, &rig.disks[0].disk.port, 30000);
-	rig_heard(&rig, "window 1 30000; ");
+	rig_assert_log(&rig, "window 1 30000; ");
 }
 
-static void a_new_size_is_asked_for_and_awaited(void **state)
+static void map_is_resized_after_all_disks_are_rescanned(void **state)
 {
 	struct plane_map_config config = rig_map(1, paths, 2, 5);
 
 	config.unit.capacity_blocks = 200;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
 	assert_int_equal(rig.given[1].size_sectors, SECTORS);
-	rig_heard(&rig, "rescan 101:5; rescan 102:5; table 1: AA; ");
+	rig_assert_log(&rig, "rescan 101:5; rescan 102:5; table 1: AA; ");
 	rig_disk(&rig, 0, 1, 5, 2 * SECTORS);
 	assert_int_equal(rig.given[1].size_sectors, SECTORS);
 	rig_disk(&rig, 1, 2, 5, 2 * SECTORS);
 	assert_int_equal(rig.given[1].size_sectors, 2 * SECTORS);
-	rig_heard(&rig, "table 1: AA; table 1: AA; ");
+	rig_assert_log(&rig, "table 1: AA; table 1: AA; ");
 }
 
 /* A port in standby state need not report the capacity. */
-static void a_size_is_asked_for_again_when_the_path_has_got_better(void **state)
+static void disk_with_wrong_size_is_rescanned_when_reenabled(void **state)
 {
 	struct plane_map_config config = rig_map(1, paths, 2, 5);
 
 	rig_disk(&rig, 1, 2, 5, 0);
-	rig_heard(&rig, "rescan 102:5; table 1: A; end loans 102; hold 2 for 120 s; ");
+	rig_assert_log(&rig, "rescan 102:5; table 1: A; end loans 102; hold 2 for 120 s; ");
 	paths[1].admission++;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "rescan 102:5; table 1: A; ");
+	rig_assert_log(&rig, "rescan 102:5; table 1: A; ");
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "table 1: A; ");
+	rig_assert_log(&rig, "table 1: A; ");
 }
 
-static void the_handler_is_told_when_a_switch_is_done(void **state)
+static void disk_is_rescanned_after_port_group_switch(void **state)
 {
 	struct plane_map_config config = rig_map(1, paths, 2, 5);
 	struct plane_command order = command(2, 5);
@@ -518,17 +518,17 @@ static void the_handler_is_told_when_a_switch_is_done(void **state)
 	order.cdb[0] = SCSI_MAINTENANCE_OUT;
 	plane_kernel.execute(rig.plane, &order);
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "execute 102:5; table 1: AA; ");
+	rig_assert_log(&rig, "execute 102:5; table 1: AA; ");
 	paths[0].admission++;
 	paths[1].admission++;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "rescan 102:5; table 1: AA; ");
+	rig_assert_log(&rig, "rescan 102:5; table 1: AA; ");
 	paths[1].admission++;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, NULL), 0);
-	rig_heard(&rig, "table 1: AA; ");
+	rig_assert_log(&rig, "table 1: AA; ");
 }
 
-static void a_table_that_cannot_be_published_is_trouble(void **state)
+static void publish_failure_is_reported(void **state)
 {
 	struct fault fault = { 0 };
 	struct plane_map_config config = rig_map(1, paths, 2, 5);
@@ -536,7 +536,7 @@ static void a_table_that_cannot_be_published_is_trouble(void **state)
 	rig.refusal = -EINVAL;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), -EINVAL);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_heard(&rig, "trouble 1; ");
+	rig_assert_log(&rig, "trouble 1; ");
 	rig.refusal = 0;
 	config.unit.block_size = 520;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), -EINVAL);
@@ -550,67 +550,67 @@ static void a_table_that_cannot_be_published_is_trouble(void **state)
 
 /* ---- failures ---- */
 
-static void a_path_that_the_kernel_failed_is_told_once(void **state)
+static void path_failed_by_kernel_is_reported_once(void **state)
 {
 	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig_heard(&rig, "verdict 1/11 on 1; ");
+	rig_assert_log(&rig, "verdict 1/11 on 1; ");
 	assert_int_equal(rig.rule->action, DSM_ACTION_FAIL_PATH);
 	rig.maps_events->path_failed(rig.owner, 1, 11);
 	rig.maps_events->path_failed(rig.owner, 1, 99);
 	rig.maps_events->path_failed(rig.owner, 3, 11);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 	paths[0].admission++;
 	publish(1, 2);
 	assert_int_equal(rig.given_paths[1][0].admission, 2);
-	rig_heard(&rig, "table 1: AA; ");
+	rig_assert_log(&rig, "table 1: AA; ");
 	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig_heard(&rig, "verdict 1/11 on 1; ");
+	rig_assert_log(&rig, "verdict 1/11 on 1; ");
 }
 
-static void the_echo_of_a_lost_session_is_no_verdict(void **state)
+static void path_failure_after_session_loss_is_not_reported(void **state)
 {
 	rig_down(&rig, 1, 1);
-	rig_heard(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 	rig.maps_events->path_failed(rig.owner, 1, 11);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
 static void an_offline_device_fails_its_path(void **state)
 {
 	rig.disks[1].disk.state = DISK_OFFLINE;
 	rig.disks_events->changed(rig.owner, &rig.disks[1].disk);
-	rig_heard(&rig, "fail 2; verdict 1/12 on 2; ");
+	rig_assert_log(&rig, "fail 2; verdict 1/12 on 2; ");
 	rig.disks_events->changed(rig.owner, &rig.disks[1].disk);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
-static void attentions_go_to_the_session(void **state)
+static void unit_attention_is_reported_while_session_is_up(void **state)
 {
 	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x2a, 0x09);
-	rig_heard(&rig, "attention 2:5 2a/09; ");
+	rig_assert_log(&rig, "attention 2:5 2a/09; ");
 	rig_down(&rig, 2, 2);
 	rig.log[0] = '\0';
 	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x2a, 0x09);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
 /* Both sessions belong to the same target. */
-static void changed_luns_are_told_once_and_once_more_when_all_were_asked(void **state)
+static void repeated_lun_change_is_reported_once_after_delay(void **state)
 {
 	rig.disks_events->attention(rig.owner, &rig.disks[1].disk, 0x3f, 0x0e);
-	rig_heard(&rig, "doubt 1 of 2; attention 2:5 3f/0e; ");
+	rig_assert_log(&rig, "doubt 1 of 2; attention 2:5 3f/0e; ");
 	rig.disks_events->attention(rig.owner, &rig.disks[0].disk, 0x3f, 0x0e);
 	rig_turn(&rig);
-	rig_heard(&rig, "attention 1:5 3f/0e; ");
+	rig_assert_log(&rig, "attention 1:5 3f/0e; ");
 	rig_run(&rig, 2500);
 	rig_turn(&rig);
-	rig_heard(&rig, "doubt 2 of 1; ");
+	rig_assert_log(&rig, "doubt 2 of 1; ");
 	rig_run(&rig, 2500);
 	rig_turn(&rig);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
-static void a_word_of_one_target_does_not_wait_for_that_of_another(void **state)
+static void lun_change_delay_is_per_target(void **state)
 {
 	const struct disk *other = &rig.disks[2].disk;
 
@@ -623,36 +623,36 @@ static void a_word_of_one_target_does_not_wait_for_that_of_another(void **state)
 	rig.disks_events->attention(rig.owner, other, 0x3f, 0x0e);
 	rig.log[0] = '\0';
 	rig_run(&rig, 1000);
-	rig_heard(&rig, "doubt 3 of 2; ");
+	rig_assert_log(&rig, "doubt 3 of 2; ");
 }
 
-static void new_luns_go_to_the_session(void **state)
+static void new_luns_are_reported_for_their_session(void **state)
 {
 	rig.disks_events->luns(rig.owner, &rig.disks[0].disk.port);
-	rig_heard(&rig, "luns of 1; ");
+	rig_assert_log(&rig, "luns of 1; ");
 }
 
 /* ---- logout and removal ---- */
 
-static void a_logout_for_good_waits_for_the_maps(void **state)
+static void final_logout_waits_until_maps_release_disks(void **state)
 {
 	rig.disks[0].in_use = true;
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	plane_kernel.session_logout(rig.plane, 1, 5000);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "fail 1; ");
+	rig_assert_log(&rig, "fail 1; ");
 	rig.disks[0].in_use = false;
 	rig_run(&rig, 20);
-	rig_heard(&rig, "logout 1 for good; ");
+	rig_assert_log(&rig, "logout 1 for good; ");
 	rig.sessions_events->down(rig.owner, 1, 1, PLANE_DOWN_LOGOUT, NULL);
-	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
-	plane_kernel.session_forget(rig.plane, 1); /* the manager releases the session */
+	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; down 1 logout; ");
+	plane_kernel.session_discard(rig.plane, 1); /* the manager releases the session */
 	rig.sessions_events->gone(rig.owner, 1);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "unclaim 101; table 1: A; ");
+	rig_assert_log(&rig, "unclaim 101; table 1: A; ");
 }
 
-static void a_disk_is_opened_only_where_nothing_else_tells_its_user(void **state)
+static void disk_is_opened_only_if_no_user_is_known(void **state)
 {
 	const uint64_t lun = 5, other = 6;
 	struct fault fault = { 0 };
@@ -661,11 +661,11 @@ static void a_disk_is_opened_only_where_nothing_else_tells_its_user(void **state
 	rig.log[0] = '\0';
 	rig.disks[0].in_use = true;
 	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, &lun, 1, &fault), 0);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 	rig.disks[0].in_use = false;
 	rig.disks[0].opens = -EAGAIN;
 	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EAGAIN);
-	rig_heard(&rig, "open 1; open 3; ");
+	rig_assert_log(&rig, "open 1; open 3; ");
 	rig.disks[2].opens = -EBUSY;
 	assert_int_equal(plane_kernel.check_disks(rig.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "is held by a program"));
@@ -675,63 +675,63 @@ static void a_disk_is_opened_only_where_nothing_else_tells_its_user(void **state
 	assert_int_equal(plane_kernel.check_disks(rig.plane, 2, NULL, 1, &fault), 0);
 }
 
-static void a_logout_does_not_wait_for_ever(void **state)
+static void logout_proceeds_after_drain_timeout(void **state)
 {
 	rig.disks[0].in_use = true;
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	plane_kernel.session_logout(rig.plane, 1, 10);
 	rig_run(&rig, 50);
-	rig_heard(&rig, "fail 1; logout 1 for good; ");
+	rig_assert_log(&rig, "fail 1; logout 1 for good; ");
 }
 
-static void a_session_that_comes_back_keeps_its_devices(void **state)
+static void temporary_logout_keeps_the_disks(void **state)
 {
 	rig.disks[0].in_use = true;
 	plane_kernel.session_logout(rig.plane, 1, 5000);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "fail 1; logout 1 kept; ");
+	rig_assert_log(&rig, "fail 1; logout 1 kept; ");
 }
 
-static void a_session_lost_while_it_leaves_is_not_logged_out(void **state)
+static void connection_loss_cancels_pending_logout(void **state)
 {
 	rig.disks[0].in_use = true;
 	plane_kernel.session_logout(rig.plane, 1, 5000);
 	rig_down(&rig, 1, 1);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 }
 
-static void a_session_lost_while_it_leaves_for_good_is_destroyed(void **state)
+static void session_lost_during_final_logout_is_destroyed(void **state)
 {
 	rig.disks[0].in_use = true;
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	plane_kernel.session_logout(rig.plane, 1, 5000);
 	rig_down(&rig, 1, 1);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 	rig.disks[0].in_use = false;
 	rig_run(&rig, 20);
-	rig_heard(&rig, "destroy 1; ");
+	rig_assert_log(&rig, "destroy 1; ");
 }
 
 static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	rig_run(&rig, 5200);
-	rig_heard(&rig, "fail 1; down 1 lost; hold what 1 lost for 16 s; ");
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "fail 1; down 1 lost; hold what 1 lost for 16 s; ");
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
+	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
 }
 
 /* The I/O may be held for minutes. */
-static void nobody_looks_at_a_session_while_its_io_is_held(void **state)
+static void session_is_not_polled_while_its_io_is_held(void **state)
 {
 	rig.disks[0].writes = true;
 	rig_down(&rig, 1, 1);
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	rig_run(&rig, 20);
 	assert_int_equal(sd_event_run(rig.event, 100000), 0);
 	rig.log[0] = '\0';
@@ -743,92 +743,92 @@ static void nobody_looks_at_a_session_while_its_io_is_held(void **state)
 			 false);
 }
 
-static void a_logout_that_cut_off_writes_is_a_loss(void **state)
+static void logout_with_writes_in_flight_requires_drain(void **state)
 {
 	const struct fault fault = { .code = -ETIME, .text = "1 commands had not ended" };
 	uint64_t lun;
 
 	rig.disks[0].writes = true;
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	plane_kernel.session_logout(rig.plane, 1, 0);
 	rig_run(&rig, 20);
 	rig.sessions_events->down(rig.owner, 1, 1, PLANE_DOWN_DROPPED, &fault);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "fail 1; logout 1 for good; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 1);
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "fail 1; logout 1 for good; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
+	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; table 1: fA; destroy 1; ");
 }
 
-static void a_lost_session_that_is_not_wanted_is_destroyed(void **state)
+static void discarding_a_lost_session_destroys_it(void **state)
 {
 	rig_down(&rig, 1, 1);
 	rig.log[0] = '\0';
-	plane_kernel.session_forget(rig.plane, 1);
+	plane_kernel.session_discard(rig.plane, 1);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "destroy 1; ");
+	rig_assert_log(&rig, "destroy 1; ");
 	rig.sessions_events->gone(rig.owner, 1);
 	rig_turn(&rig);
-	rig_heard(&rig, "unclaim 101; table 1: A; ");
+	rig_assert_log(&rig, "unclaim 101; table 1: A; ");
 	rig_attach(&rig, 1, 9); /* the session id is free again */
 }
 
-static void somebody_else_ends_a_session(void **state)
+static void externally_destroyed_session_is_reported_lost(void **state)
 {
 	rig.sessions_events->gone(rig.owner, 1);
-	rig_heard(&rig, "unclaim 101; fail 1; down 1 lost; ");
+	rig_assert_log(&rig, "unclaim 101; fail 1; down 1 lost; ");
 }
 
-static void a_unit_goes_after_the_maps_let_it_go(void **state)
+static void lun_is_deleted_after_maps_release_its_disk(void **state)
 {
 	struct plane_command next = command(1, 5), other = command(1, 6);
 	const size_t luns = plane_kernel.nexus_luns(rig.plane, 1, (uint64_t[8]){ 0 }, 8);
 
 	rig.disks[0].in_use = true;
-	plane_kernel.unit_forget(rig.plane, 1, 5);
+	plane_kernel.lun_delete(rig.plane, 1, 5);
 	assert_int_equal(plane_kernel.nexus_luns(rig.plane, 1, (uint64_t[8]){ 0 }, 8), luns - 1);
 	plane_kernel.execute(rig.plane, &next);
 	plane_kernel.execute(rig.plane, &other);
 	rig_run(&rig, 20);
-	rig_heard(&rig, "execute 101:6; ");
+	rig_assert_log(&rig, "execute 101:6; ");
 	rig.disks[0].in_use = false;
 	rig_run(&rig, 20);
-	rig_heard(&rig, "forget 101:5; execute 101:5; ");
+	rig_assert_log(&rig, "forget 101:5; execute 101:5; ");
 }
 
-static void a_removed_map_is_gone_in_the_end(void **state)
+static void map_is_reported_gone_when_removal_completes(void **state)
 {
 	plane_kernel.map_remove(rig.plane, 1, false);
 	rig_turn(&rig);
-	rig_heard(&rig, "remove 1; ");
+	rig_assert_log(&rig, "remove 1; ");
 	rig_disk(&rig, 0, 1, 5, SECTORS);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 	rig.maps_events->removed(rig.owner, 1);
-	rig_heard(&rig, "end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
+	rig_assert_log(&rig, "end loans 101; hold 1 for 120 s; end loans 102; hold 2 for 120 s; gone 1; ");
 }
 
-static void a_map_that_was_kept_is_as_before(void **state)
+static void failed_map_removal_republishes_the_table(void **state)
 {
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
 
 	plane_kernel.map_remove(rig.plane, 1, false);
 	rig.maps_events->kept(rig.owner, 1, &fault);
 	rig_turn(&rig);
-	rig_heard(&rig, "remove 1; kept 1; table 1: AA; ");
+	rig_assert_log(&rig, "remove 1; kept 1; table 1: AA; ");
 }
 
-static void a_map_that_never_was_is_gone_at_once(void **state)
+static void map_without_dm_device_is_removed_immediately(void **state)
 {
 	rig_map(2, paths, 2, 6);
 	publish(2, 2);
 	plane_kernel.map_remove(rig.plane, 2, false);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 	rig_turn(&rig);
-	rig_heard(&rig, "gone 2; ");
+	rig_assert_log(&rig, "gone 2; ");
 }
 
-static void words_about_maps_are_passed_on(void **state)
+static void map_events_and_queries_are_forwarded(void **state)
 {
 	uint32_t sid;
 	const struct fault fault = { .code = -EBUSY, .text = "in use" };
@@ -840,24 +840,24 @@ static void words_about_maps_are_passed_on(void **state)
 	rig.maps_events->users(rig.owner, 1, 4);
 	rig.maps_events->trouble(rig.owner, 1, &fault);
 	rig.maps_events->shared(rig.owner, 1, &fault);
-	rig_heard(&rig, "starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
+	rig_assert_log(&rig, "starved 1; fed 1; expired 1; 4 users of 1; trouble 1; 1 is shared: in use; ");
 	rig.maps_events->vanished(rig.owner, 1);
-	rig_heard(&rig, "vanished 1; ");
+	rig_assert_log(&rig, "vanished 1; ");
 	plane_kernel.map_expect(rig.plane, "other", PLANE_NO_PATH_TIMEOUT, 3000);
-	plane_kernel.map_look(rig.plane, 1);
-	rig_heard(&rig, "expect other 3000 ms; look at 1 and 0 others; ");
+	plane_kernel.map_refresh_clients(rig.plane, 1);
+	rig_assert_log(&rig, "expect other 3000 ms; look at 1 and 0 others; ");
 	assert_true(plane_kernel.map_found(rig.plane, "somebody", found));
 	assert_string_equal(found, "mpatha");
 	assert_false(plane_kernel.map_found(rig.plane, "nobody", found));
-	plane_kernel.unit_map(rig.plane, 2, 5, found);
+	plane_kernel.lun_map_wwid(rig.plane, 2, 5, found);
 	assert_string_equal(found, "somebody");
-	plane_kernel.unit_map(rig.plane, 2, 6, found);
+	plane_kernel.lun_map_wwid(rig.plane, 2, 6, found);
 	assert_string_equal(found, "");
 	plane_kernel.map_device(rig.plane, 1, name);
 	assert_string_equal(name, "dm-1");
-	plane_kernel.unit_device(rig.plane, 2, 5, name);
+	plane_kernel.lun_device_name(rig.plane, 2, 5, name);
 	assert_string_equal(name, "sdb");
-	plane_kernel.unit_device(rig.plane, 2, 6, name);
+	plane_kernel.lun_device_name(rig.plane, 2, 6, name);
 	assert_string_equal(name, "");
 	plane_kernel.session_device(rig.plane, 2, name);
 	assert_string_equal(name, "host102");
@@ -866,20 +866,20 @@ static void words_about_maps_are_passed_on(void **state)
 	assert_true(plane_kernel.session_sid(rig.plane, 2, &sid));
 	assert_int_equal(sid, 42);
 	assert_false(plane_kernel.session_sid(rig.plane, 3, &sid));
-	plane_kernel.unit_identity(rig.plane, 1, 5, serial);
+	plane_kernel.lun_udev_serial(rig.plane, 1, 5, serial);
 	assert_string_equal(serial, "serial of 101:5");
 }
 
-static void new_time_limits_reach_the_disks(void **state)
+static void new_timeouts_are_applied_to_disks(void **state)
 {
 	const struct plane_session_timers timers = { .command_timeout_ms = 12001,
 						     .abort_timeout_ms = 1000 };
 
 	plane_kernel.session_retime(rig.plane, 1, &timers);
-	rig_heard(&rig, "limits 101: 13 and 2 s; retime 1; ");
+	rig_assert_log(&rig, "limits 101: 13 and 2 s; retime 1; ");
 }
 
-static void statistics_know_the_nexus(void **state)
+static void session_stats_include_the_nexus_number(void **state)
 {
 	struct plane_session_stats stats;
 
@@ -894,7 +894,7 @@ static void statistics_know_the_nexus(void **state)
 
 /* ---- adoption ---- */
 
-static void remember(void *owner, const struct plane_found *found)
+static void record_found(void *owner, const struct plane_found *found)
 {
 	rig_note(owner, "%s%s; ", found->ours ? "ours " : "", found->name);
 	rig.keys[rig.key_count++] = found->key;
@@ -903,7 +903,7 @@ static void remember(void *owner, const struct plane_found *found)
 static int set_up_found(void **state)
 {
 	memset(&rig, 0, sizeof(rig));
-	answers = 0;
+	completions = 0;
 	rig_start(&rig, true);
 	rig.found[0] = (struct plane_found){ .key = 1, .kind = PLANE_FOUND_ISCSI, .ours = true,
 					     .running = true, .name = "first" };
@@ -922,10 +922,10 @@ static int adopt(uint32_t session_id, uint32_t nexus, uint32_t key)
 	return plane_kernel.nexus_adopt(rig.plane, &config, key, &fault);
 }
 
-static void what_is_found_has_a_key_each(void **state)
+static void found_sessions_and_ports_have_unique_keys(void **state)
 {
-	plane_kernel.found(rig.plane, remember, &rig);
-	rig_heard(&rig, "ours first; second; third; ");
+	plane_kernel.found(rig.plane, record_found, &rig);
+	rig_assert_log(&rig, "ours first; second; third; ");
 	assert_int_equal(rig.key_count, 3);
 	assert_int_not_equal(rig.keys[0], rig.keys[1]);
 	assert_int_not_equal(rig.keys[1], rig.keys[2]);
@@ -934,56 +934,56 @@ static void what_is_found_has_a_key_each(void **state)
 	assert_int_equal(adopt(1, 1, 99), -ENOENT);
 }
 
-static void sessions_of_a_running_iscsid_are_its_own(void **state)
+static void sessions_of_running_iscsid_are_not_adopted(void **state)
 {
 	rig_stop(&rig);
 	rig.iscsid = true;
 	rig_start(&rig, false);
-	plane_kernel.found(rig.plane, remember, &rig);
-	rig_heard(&rig, "ours first; ");
+	plane_kernel.found(rig.plane, record_found, &rig);
+	rig_assert_log(&rig, "ours first; ");
 }
 
 static void a_running_session_is_adopted_without_a_login(void **state)
 {
 	struct plane_command waiting = command(1, 5);
 
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig.log[0] = '\0';
 	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
 	plane_kernel.execute(rig.plane, &waiting);
-	rig_heard(&rig, "adopt 1 of 1; claim 101; ");
+	rig_assert_log(&rig, "adopt 1 of 1; claim 101; ");
 	assert_int_equal(adopt(1, 2, rig.keys[1]), -EBUSY);
 	rig_attached(&rig, 1, 1);
-	rig_heard(&rig, "limits 101: 0 and 0 s; revive 101; execute 101:5; ");
+	rig_assert_log(&rig, "limits 101: 0 and 0 s; revive 101; execute 101:5; ");
 	plane_kernel.adoption_end(rig.plane);
-	rig_heard(&rig, "release maps; ");
+	rig_assert_log(&rig, "release maps; ");
 }
 
 /* The session may have lost commands while no daemon ran, or just before the last one exited. */
-static void disks_of_a_map_of_before_get_new_requests(void **state)
+static void adoption_reallocates_requests_of_mapped_disks(void **state)
 {
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig.given_paths[0][0].device = rig.disks[0].disk.device;
 	rig.given[0].path_count = 1;
 	rig.log[0] = '\0';
 	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
-	rig_heard(&rig, "adopt 1 of 1; claim 101; hold 1 for 6 s; renew 101; ");
+	rig_assert_log(&rig, "adopt 1 of 1; claim 101; hold 1 for 6 s; renew 101; ");
 }
 
-static void a_session_that_waits_for_a_login_has_its_disks(void **state)
+static void adopted_disconnected_session_keeps_its_disks(void **state)
 {
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig_map(1, paths, 1, 5);
 	rig.log[0] = '\0';
 	publish(1, 1);
-	rig_heard(&rig, "table 1: f; hold 1 for 6 s; ");
+	rig_assert_log(&rig, "table 1: f; hold 1 for 6 s; ");
 	rig_attach(&rig, 1, 2);
 	rig_attached(&rig, 1, 2);
 	rig_turn(&rig);
-	rig_heard(&rig, "attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
+	rig_assert_log(&rig, "attach 1; limits 101: 30 and 5 s; depth 101: 32; revive 101; table 1: F; ");
 }
 
 /* Writes that dm-multipath has queued or failed are not counted as in flight. */
@@ -991,7 +991,7 @@ static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(vo
 {
 	uint64_t lun = 0;
 
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig.disks[0].stalled = true;
 	rig.given_paths[0][0].device = rig.disks[0].disk.device;
@@ -999,47 +999,47 @@ static void a_failed_session_is_drained_after_adoption_if_its_map_has_no_path(vo
 	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
 	rig.log[0] = '\0';
 	assert_true(plane_kernel.unit_stalled(rig.plane, 1, 5));
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 1);
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 5);
 }
 
-static void disks_that_are_used_as_they_are_stay_so(void **state)
+static void directly_used_disk_is_not_claimed(void **state)
 {
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig.disks[0].held = true;
 	rig.log[0] = '\0';
 	assert_int_equal(adopt(1, 1, rig.keys[1]), 0);
-	rig_heard(&rig, "adopt 1 of 2; ");
+	rig_assert_log(&rig, "adopt 1 of 2; ");
 	rig_map(1, paths, 1, 5);
 	publish(1, 1);
-	rig_heard(&rig, "table 1: f; ");
+	rig_assert_log(&rig, "table 1: f; ");
 	/* An earlier disk with the same SCSI address may have been claimed. */
 	rig.maps_events->trouble(rig.owner, 1, &(struct fault){ .code = -EBUSY });
-	rig_heard(&rig, "unclaim 101:5; trouble 1; ");
+	rig_assert_log(&rig, "unclaim 101:5; trouble 1; ");
 	rig.disks[0].held = false;
 	rig.maps_events->loaded(rig.owner, 1);
-	rig_heard(&rig, "claim 101:5; hold 1 for 6 s; ");
+	rig_assert_log(&rig, "claim 101:5; hold 1 for 6 s; ");
 }
 
-static void the_io_of_disks_that_are_used_as_they_are_has_its_own_time(void **state)
+static void io_hold_time_is_unchanged_for_directly_used_disk(void **state)
 {
 	uint64_t lun;
 
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig.disks[0].held = true;
 	assert_int_equal(adopt(1, 1, rig.keys[0]), 0);
 	rig_attached(&rig, 1, 1);
 	rig.log[0] = '\0';
 	rig_down(&rig, 1, 1);
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 1);
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
 	rig_run(&rig, 100);
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
-	rig_heard(&rig, "down 1 lost; ");
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "down 1 lost; ");
 }
 
-static void other_disks_of_a_unit_are_kept_from_others(void **state)
+static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 {
 	rig_up(&rig, 1, 1);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
@@ -1048,19 +1048,19 @@ static void other_disks_of_a_unit_are_kept_from_others(void **state)
 	rig_map(1, paths, 1, 5);
 	rig.log[0] = '\0';
 	publish(1, 1);
-	rig_heard(&rig, "table 1: A; ");
+	rig_assert_log(&rig, "table 1: A; ");
 	/* the map layer checks whether it is in use */
 	assert_int_equal(rig.given[1].other_count, 1);
 	rig.disks[0].held = false;
 	rig.maps_events->loaded(rig.owner, 1);
-	rig_heard(&rig, "mark naa.6001; show 77; hold 1 for 6 s; ");
+	rig_assert_log(&rig, "mark naa.6001; show 77; hold 1 for 6 s; ");
 	plane_kernel.map_remove(rig.plane, 1, false);
 	rig.maps_events->removed(rig.owner, 1);
-	rig_heard(&rig, "remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
+	rig_assert_log(&rig, "remove 1; unmark naa.6001; show 77; end loans 101; hold 1 for 120 s; gone 1; ");
 }
 
 /* The foreign disk was claimed individually when it appeared, and the map has no paths left. */
-static void other_disks_are_for_all_when_a_logout_was_forced(void **state)
+static void forced_logout_releases_foreign_disks(void **state)
 {
 	rig_up(&rig, 1, 1);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
@@ -1071,15 +1071,15 @@ static void other_disks_are_for_all_when_a_logout_was_forced(void **state)
 	rig.other = rig.disks[3].disk.device;
 	rig_map(1, paths, 1, 5);
 	publish(1, 1);
-	rig_heard(&rig, "claim 104:5; table 1: A; hold 1 for 6 s; mark naa.6001; show 4; ");
+	rig_assert_log(&rig, "claim 104:5; table 1: A; hold 1 for 6 s; mark naa.6001; show 4; ");
 	publish(1, 0);
 	plane_kernel.map_remove(rig.plane, 1, true);
 	rig.log[0] = '\0';
 	rig.maps_events->removed(rig.owner, 1);
-	rig_heard(&rig, "unmark naa.6001; unclaim 104:5; show 4; gone 1; ");
+	rig_assert_log(&rig, "unmark naa.6001; unclaim 104:5; show 4; gone 1; ");
 }
 
-static void a_disk_of_ours_that_is_no_path_yet_is_marked_already(void **state)
+static void own_disk_outside_map_is_not_treated_as_foreign(void **state)
 {
 	rig_up(&rig, 1, 1);
 	rig_up(&rig, 2, 2);
@@ -1089,34 +1089,34 @@ static void a_disk_of_ours_that_is_no_path_yet_is_marked_already(void **state)
 	rig_map(1, paths, 1, 5);
 	rig.log[0] = '\0';
 	publish(1, 1);
-	rig_heard(&rig, "table 1: A; hold 1 for 6 s; mark naa.6001; ");
+	rig_assert_log(&rig, "table 1: A; hold 1 for 6 s; mark naa.6001; ");
 }
 
-static void a_disk_that_comes_beside_a_map_is_kept_from_others(void **state)
+static void new_foreign_disk_of_a_mapped_lun_is_claimed(void **state)
 {
 	rig.other = rig.disks[0].disk.device;
 	rig.disks[0].in_use = true;
 	rig_disk(&rig, 3, 4, 5, SECTORS); /* on a session that pathd does not manage */
-	rig_heard(&rig, "claim 104:5; ");
+	rig_assert_log(&rig, "claim 104:5; ");
 	rig.disks[0].in_use = false;
 	rig_disk(&rig, 3, 4, 5, SECTORS);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
-static void a_unit_that_is_expected_is_kept_from_others_who_do_not_have_it_yet(void **state)
+static void expected_lun_is_claimed_unless_already_in_use(void **state)
 {
-	plane_kernel.unit_expect(rig.plane, "36001", true);
-	rig_heard(&rig, "mark naa.6001; ");
+	plane_kernel.lun_expect(rig.plane, "36001", true);
+	rig_assert_log(&rig, "mark naa.6001; ");
 	rig.other = makedev(8, 77);
-	plane_kernel.unit_expect(rig.plane, "36001", false);
-	rig_heard(&rig, "unmark naa.6001; show 77; ");
+	plane_kernel.lun_expect(rig.plane, "36001", false);
+	rig_assert_log(&rig, "unmark naa.6001; show 77; ");
 	rig.other_is_used = true;
-	plane_kernel.unit_expect(rig.plane, "36001", true);
-	plane_kernel.unit_expect(rig.plane, "1IET", true);
-	rig_heard(&rig, "");
+	plane_kernel.lun_expect(rig.plane, "36001", true);
+	plane_kernel.lun_expect(rig.plane, "1IET", true);
+	rig_assert_log(&rig, "");
 }
 
-static void disks_of_a_unit_that_may_have_two_users_are_for_all(void **state)
+static void foreign_disks_of_a_shared_lun_are_not_claimed(void **state)
 {
 	struct plane_map_config config = rig_map(1, paths, 1, 5);
 	struct fault fault = { 0 };
@@ -1126,16 +1126,16 @@ static void disks_of_a_unit_that_may_have_two_users_are_for_all(void **state)
 	rig.other = makedev(8, 77);
 	rig.log[0] = '\0';
 	publish(1, 1);
-	plane_kernel.map_look(rig.plane, 1);
-	rig_heard(&rig, "table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
+	plane_kernel.map_refresh_clients(rig.plane, 1);
+	rig_assert_log(&rig, "table 1: A; hold 1 for 6 s; mark naa.6001; show 77; look at 1 and 1 others; ");
 	config.shared = true;
 	assert_int_equal(plane_kernel.map_publish(rig.plane, &config, &fault), 0);
-	rig_heard(&rig, "table 1: A; unmark naa.6001; show 77; ");
+	rig_assert_log(&rig, "table 1: A; unmark naa.6001; show 77; ");
 	assert_int_equal(rig.given[1].other_count, 0); /* no check for a second user */
 	rig.other = rig.disks[0].disk.device;
 	rig.disks[0].in_use = true;
 	rig_disk(&rig, 3, 4, 5, SECTORS);
-	rig_heard(&rig, "");
+	rig_assert_log(&rig, "");
 }
 
 static void a_map_is_ready_when_its_paths_have_their_disks(void **state)
@@ -1151,7 +1151,7 @@ static void a_map_is_ready_when_its_paths_have_their_disks(void **state)
 	assert_true(plane_kernel.map_ready(rig.plane, 1));
 }
 
-static void a_refused_map_is_told_when_it_is_made(void **state)
+static void map_load_after_error_is_reported_once(void **state)
 {
 	const struct fault busy = { .code = -EBUSY };
 
@@ -1160,43 +1160,43 @@ static void a_refused_map_is_told_when_it_is_made(void **state)
 	rig.refuses = false;
 	rig.maps_events->loaded(rig.owner, 1);
 	rig.maps_events->loaded(rig.owner, 1);
-	rig_heard(&rig, "trouble 1; made 1; ");
+	rig_assert_log(&rig, "trouble 1; made 1; ");
 }
 
 static void a_port_of_another_transport_is_adopted(void **state)
 {
 	struct plane_command waiting = command(3, 5);
 
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	assert_int_equal(adopt(3, 1, rig.keys[2]), -ENOENT); /* no disks */
 	rig_disk(&rig, 0, 3, 5, SECTORS);
 	rig.disks[0].disk.port.host = 1;
 	rig.log[0] = '\0';
 	assert_int_equal(adopt(3, 1, rig.keys[2]), 0);
 	plane_kernel.execute(rig.plane, &waiting);
-	rig_heard(&rig, "execute 1:5; ");
+	rig_assert_log(&rig, "execute 1:5; ");
 	/* Only disks that are in a map are claimed. */
 	rig_map(1, paths, 1, 5);
 	paths[0].session_id = 3;
 	publish(1, 1);
-	rig_heard(&rig, "table 1: A; claim 1:5; ");
+	rig_assert_log(&rig, "table 1: A; claim 1:5; ");
 	/* The port's last disk disappears and reappears. */
 	rig.disks[0].there = false;
 	rig.disks_events->target(rig.owner, &rig.target);
-	rig_heard(&rig, "fail 1; down 3 lost; ");
+	rig_assert_log(&rig, "fail 1; down 3 lost; ");
 	rig.disks[0].there = true;
 	rig.disks_events->target(rig.owner, &rig.target);
-	rig_heard(&rig, "found third; ");
+	rig_assert_log(&rig, "found third; ");
 	assert_int_equal(rig.keys[3], rig.keys[2]);
 	assert_int_equal(adopt(3, 2, rig.keys[3]), 0);
 	rig.disks_events->target(rig.owner, &rig.target);
-	rig_heard(&rig, "luns of 3; ");
+	rig_assert_log(&rig, "luns of 3; ");
 	publish(1, 0);
-	rig_heard(&rig, "unclaim 1:5; table 1: none; ");
-	plane_kernel.session_forget(rig.plane, 3);
+	rig_assert_log(&rig, "unclaim 1:5; table 1: none; ");
+	plane_kernel.session_discard(rig.plane, 3);
 	plane_kernel.session_logout(rig.plane, 3, 1000);
 	rig_run(&rig, 10);
-	rig_heard(&rig, "down 3 logout; ");
+	rig_assert_log(&rig, "down 3 logout; ");
 }
 
 static void logins_go_through_the_kernel(void **state)
@@ -1207,7 +1207,7 @@ static void logins_go_through_the_kernel(void **state)
 	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, &fault), 0);
 	assert_int_equal(plane_kernel.login_send(rig.plane, 1, NULL, 0), 0);
 	plane_kernel.login_close(rig.plane, 1);
-	rig_heard(&rig, "login open 1; login send 1; login close 1; ");
+	rig_assert_log(&rig, "login open 1; login send 1; login close 1; ");
 }
 
 /* ---- disks that are in use without a map ---- */
@@ -1232,7 +1232,7 @@ static void assert_plain_disk(const char *name, uint32_t timeout_s)
 /* Adopts session 1, whose LUN 5 is in an existing map. @found: 0 if it is logged in, 1 if not */
 static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
 {
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	rig.given_paths[0][0].device = rig.disks[0].disk.device;
 	rig.given[0].path_count = 1;
@@ -1244,7 +1244,7 @@ static void adopt_with_map(size_t found, uint32_t recovery_timeout_s)
 
 static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 {
-	plane_kernel.found(rig.plane, remember, &rig);
+	plane_kernel.found(rig.plane, record_found, &rig);
 	rig_disk(&rig, 0, 1, 5, SECTORS);
 	add_plain_disk()->held = true;
 	rig.recovery_timeout_s = 900;
@@ -1256,8 +1256,8 @@ static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 	assert_plain_disk("sdc", 900);
 	rig.log[0] = '\0';
 	rig_down(&rig, 1, 1);
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
-	rig_heard(&rig, "fail 1; down 1 lost; ");
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
+	rig_assert_log(&rig, "fail 1; down 1 lost; ");
 }
 
 static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
@@ -1267,11 +1267,11 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 
 	add_plain_disk()->held = true;
 	rig_down(&rig, 1, 1);
-	rig_heard(&rig, "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
-	assert_int_equal(plane_kernel.session_lost(rig.plane, 1, &lun, 1), 1);
+	rig_assert_log(&rig, "fail 1; hold 1 for 120 s; hold what 1 lost for 120 s; down 1 lost; ");
+	assert_int_equal(plane_kernel.session_unacked_luns(rig.plane, 1, &lun, 1), 1);
 	assert_int_equal(lun, 6);
 	assert_int_equal(plane_kernel.login_open(rig.plane, 1, -1, &none, NULL, NULL), 0);
-	rig_heard(&rig, "login open 1; ");
+	rig_assert_log(&rig, "login open 1; ");
 }
 
 /* A table load suspends the map, which would then wait for the blocked I/O. */
@@ -1293,7 +1293,7 @@ static void unused_disks_and_other_devices_keep_fast_failover(void **state)
 	rig_disk(&rig, 4, 1, 8, SECTORS);
 	rig.disks[4].held = rig.disks[4].in_use = true; /* by a map that is being loaded */
 	rig_down(&rig, 1, 1);
-	rig_heard(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
+	rig_assert_log(&rig, "fail 1; hold what 1 lost for 0 s; renew 101; down 1 lost; ");
 	assert_plain_disk("", 0);
 }
 
@@ -1306,7 +1306,7 @@ static void poll_updates_the_timeout_when_use_begins_or_ends(void **state)
 	rig_disk(&rig, 3, 2, 6, SECTORS);
 	rig.disks[3].held = true;
 	rig_run(&rig, 5100);
-	rig_heard(&rig, "hold 1 for 6 s; hold 2 for 120 s; ");
+	rig_assert_log(&rig, "hold 1 for 6 s; hold 2 for 120 s; ");
 	assert_plain_disk("", 0);
 }
 
@@ -1317,9 +1317,9 @@ static void map_io_is_released_when_the_long_timeout_expires(void **state)
 	rig.log[0] = '\0';
 	rig_down(&rig, 1, 1);
 	rig_run(&rig, 6000);
-	rig_heard(&rig, "down 1 lost; ");
+	rig_assert_log(&rig, "down 1 lost; ");
 	rig_run(&rig, 1100);
-	rig_heard(&rig, "hold what 1 lost for 0 s; renew 101; ");
+	rig_assert_log(&rig, "hold what 1 lost for 0 s; renew 101; ");
 }
 
 /* 16 s is what the previous daemon used to extend a hold. */
@@ -1327,7 +1327,7 @@ static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
 {
 	add_plain_disk()->held = true;
 	adopt_with_map(1, 16);
-	plane_kernel.session_proven(rig.plane, 1, 1, NULL);
+	plane_kernel.session_drained(rig.plane, 1, 1, NULL);
 	assert_non_null(strstr(rig.log, "adopt 1 of 2;"));
 	assert_string_equal(strstr(rig.log, "hold"), "hold 1 for 120 s; hold what 1 lost for 120 s; ");
 }
@@ -1344,101 +1344,101 @@ static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
 	rig.no_found_maps = true;
 	rig_up(&rig, 1, 1);
 	add_plain_disk();
-	plane_kernel.unit_release(rig.plane, 1, 6);
-	rig_heard(&rig, "hold 1 for 120 s; ");
+	plane_kernel.lun_release(rig.plane, 1, 6);
+	rig_assert_log(&rig, "hold 1 for 120 s; ");
 }
 
-#define ALONE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-#define MAPPED(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
-#define FOUND(name) cmocka_unit_test_setup_teardown(name, set_up_found, tear_down)
+#define TEST_EMPTY(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST_WITH_MAP(name) cmocka_unit_test_setup_teardown(name, set_up_map, tear_down)
+#define TEST_ADOPTION(name) cmocka_unit_test_setup_teardown(name, set_up_found, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ALONE(commands_wait_until_the_queue_runs),
-		ALONE(a_command_of_before_a_units_end_makes_no_disk),
-		ALONE(commands_are_refused_when_the_attach_fails),
-		ALONE(commands_without_a_session_are_not_sent),
-		ALONE(an_old_word_about_a_session_is_ignored),
-		ALONE(a_session_is_attached_once),
-		ALONE(new_sessions_wait_for_the_last_of_many),
-		ALONE(a_session_that_comes_back_waits_for_nobody),
-		ALONE(a_session_lost_while_it_waits_stays_down),
-		ALONE(a_map_is_made_when_a_device_is_there),
-		ALONE(logins_go_through_the_kernel),
-		MAPPED(a_lost_session_fails_its_devices_in_all_maps_first),
-		MAPPED(lost_io_is_held_until_old_writes_are_over),
-		MAPPED(of_many_units_those_with_writes_are_named),
-		MAPPED(where_too_many_have_writes_the_first_are),
-		MAPPED(reads_that_were_lost_do_not_wait),
-		MAPPED(a_long_hold_is_made_longer_in_time),
-		MAPPED(a_barrier_that_takes_long_gets_its_turn),
-		MAPPED(a_barrier_that_ends_leaves_that_of_another_unit),
-		MAPPED(a_daemon_that_ends_gives_paths_their_depth_back),
-		MAPPED(lost_io_that_is_not_held_is_told),
-		ALONE(so_does_one_for_a_path_that_no_map_has_yet),
-		MAPPED(lost_io_is_let_go_before_a_login_through_the_kernel),
-		MAPPED(maps_know_that_io_is_held_below_them),
-		MAPPED(a_path_of_an_older_nexus_carries_nothing),
-		MAPPED(a_blocked_map_has_no_path_and_queues_nothing),
-		MAPPED(a_path_is_away_while_nobody_logs_in),
-		MAPPED(the_last_device_leaves_an_empty_table),
-		MAPPED(a_command_that_waits_long_may_wait_for_a_window),
-		MAPPED(a_new_size_is_asked_for_and_awaited),
-		MAPPED(a_size_is_asked_for_again_when_the_path_has_got_better),
-		MAPPED(the_handler_is_told_when_a_switch_is_done),
-		MAPPED(a_table_that_cannot_be_published_is_trouble),
-		MAPPED(a_path_that_the_kernel_failed_is_told_once),
-		MAPPED(the_echo_of_a_lost_session_is_no_verdict),
-		MAPPED(an_offline_device_fails_its_path),
-		MAPPED(attentions_go_to_the_session),
-		MAPPED(changed_luns_are_told_once_and_once_more_when_all_were_asked),
-		MAPPED(a_word_of_one_target_does_not_wait_for_that_of_another),
-		MAPPED(new_luns_go_to_the_session),
-		MAPPED(a_logout_for_good_waits_for_the_maps),
-		MAPPED(a_disk_is_opened_only_where_nothing_else_tells_its_user),
-		MAPPED(a_logout_does_not_wait_for_ever),
-		MAPPED(a_session_that_comes_back_keeps_its_devices),
-		MAPPED(a_session_lost_while_it_leaves_is_not_logged_out),
-		MAPPED(a_session_lost_while_it_leaves_for_good_is_destroyed),
-		MAPPED(a_session_is_not_destroyed_while_its_io_is_held),
-		MAPPED(nobody_looks_at_a_session_while_its_io_is_held),
-		MAPPED(a_logout_that_cut_off_writes_is_a_loss),
-		MAPPED(a_lost_session_that_is_not_wanted_is_destroyed),
-		MAPPED(somebody_else_ends_a_session),
-		MAPPED(a_unit_goes_after_the_maps_let_it_go),
-		MAPPED(a_removed_map_is_gone_in_the_end),
-		MAPPED(a_map_that_was_kept_is_as_before),
-		MAPPED(a_map_that_never_was_is_gone_at_once),
-		MAPPED(words_about_maps_are_passed_on),
-		MAPPED(new_time_limits_reach_the_disks),
-		MAPPED(statistics_know_the_nexus),
-		FOUND(what_is_found_has_a_key_each),
-		FOUND(sessions_of_a_running_iscsid_are_its_own),
-		FOUND(a_running_session_is_adopted_without_a_login),
-		FOUND(disks_of_a_map_of_before_get_new_requests),
-		FOUND(a_session_that_waits_for_a_login_has_its_disks),
-		FOUND(a_failed_session_is_drained_after_adoption_if_its_map_has_no_path),
-		FOUND(disks_that_are_used_as_they_are_stay_so),
-		FOUND(the_io_of_disks_that_are_used_as_they_are_has_its_own_time),
-		FOUND(first_map_keeps_the_adopted_timeout_of_a_mounted_disk),
-		MAPPED(disk_mounted_just_before_an_outage_waits_for_the_login),
-		MAPPED(table_loads_are_deferred_while_a_plain_disk_waits),
-		MAPPED(unused_disks_and_other_devices_keep_fast_failover),
-		MAPPED(poll_updates_the_timeout_when_use_begins_or_ends),
-		FOUND(map_io_is_released_when_the_long_timeout_expires),
-		FOUND(restart_in_an_outage_does_not_fail_a_mounted_disk),
-		FOUND(old_writes_are_ignored_if_the_adopted_timeout_is_short),
-		ALONE(excluded_disk_gives_a_new_session_the_long_timeout),
-		FOUND(a_port_of_another_transport_is_adopted),
-		ALONE(other_disks_of_a_unit_are_kept_from_others),
-		ALONE(other_disks_are_for_all_when_a_logout_was_forced),
-		ALONE(a_disk_of_ours_that_is_no_path_yet_is_marked_already),
-		ALONE(a_map_is_ready_when_its_paths_have_their_disks),
-		MAPPED(a_refused_map_is_told_when_it_is_made),
-		MAPPED(a_disk_that_comes_beside_a_map_is_kept_from_others),
-		ALONE(a_unit_that_is_expected_is_kept_from_others_who_do_not_have_it_yet),
-		ALONE(disks_of_a_unit_that_may_have_two_users_are_for_all),
+		TEST_EMPTY(commands_wait_until_the_queue_runs),
+		TEST_EMPTY(command_queued_before_lun_delete_creates_no_disk),
+		TEST_EMPTY(commands_are_refused_when_the_attach_fails),
+		TEST_EMPTY(commands_without_a_session_are_not_sent),
+		TEST_EMPTY(events_of_a_previous_nexus_are_ignored),
+		TEST_EMPTY(second_attach_fails_with_ebusy),
+		TEST_EMPTY(new_sessions_wait_until_login_burst_ends),
+		TEST_EMPTY(reconnected_session_does_not_wait_for_login_burst),
+		TEST_EMPTY(session_lost_during_login_burst_stays_down),
+		TEST_EMPTY(map_is_created_when_first_disk_appears),
+		TEST_EMPTY(logins_go_through_the_kernel),
+		TEST_WITH_MAP(a_lost_session_fails_its_devices_in_all_maps_first),
+		TEST_WITH_MAP(unacked_io_is_held_until_writes_are_drained),
+		TEST_WITH_MAP(only_luns_with_writes_are_reported_as_unacked),
+		TEST_WITH_MAP(unacked_lun_list_is_truncated_at_the_limit),
+		TEST_WITH_MAP(unacked_reads_are_not_held),
+		TEST_WITH_MAP(io_hold_is_extended_before_it_expires),
+		TEST_WITH_MAP(slow_ordered_read_throttles_other_paths),
+		TEST_WITH_MAP(drain_of_one_lun_keeps_other_lun_throttled),
+		TEST_WITH_MAP(daemon_exit_restores_queue_depth),
+		TEST_WITH_MAP(failure_to_hold_unacked_io_is_reported),
+		TEST_EMPTY(slow_ordered_read_throttles_paths_without_map),
+		TEST_WITH_MAP(held_io_is_released_before_kernel_login),
+		TEST_WITH_MAP(map_has_holds_io_set_until_drain),
+		TEST_WITH_MAP(path_of_a_previous_nexus_is_not_usable),
+		TEST_WITH_MAP(blocked_map_fails_all_paths_and_does_not_queue),
+		TEST_WITH_MAP(path_is_unavailable_unless_login_is_in_progress),
+		TEST_WITH_MAP(removing_last_disk_publishes_empty_table),
+		TEST_WITH_MAP(overdue_command_triggers_command_window_check),
+		TEST_WITH_MAP(map_is_resized_after_all_disks_are_rescanned),
+		TEST_WITH_MAP(disk_with_wrong_size_is_rescanned_when_reenabled),
+		TEST_WITH_MAP(disk_is_rescanned_after_port_group_switch),
+		TEST_WITH_MAP(publish_failure_is_reported),
+		TEST_WITH_MAP(path_failed_by_kernel_is_reported_once),
+		TEST_WITH_MAP(path_failure_after_session_loss_is_not_reported),
+		TEST_WITH_MAP(an_offline_device_fails_its_path),
+		TEST_WITH_MAP(unit_attention_is_reported_while_session_is_up),
+		TEST_WITH_MAP(repeated_lun_change_is_reported_once_after_delay),
+		TEST_WITH_MAP(lun_change_delay_is_per_target),
+		TEST_WITH_MAP(new_luns_are_reported_for_their_session),
+		TEST_WITH_MAP(final_logout_waits_until_maps_release_disks),
+		TEST_WITH_MAP(disk_is_opened_only_if_no_user_is_known),
+		TEST_WITH_MAP(logout_proceeds_after_drain_timeout),
+		TEST_WITH_MAP(temporary_logout_keeps_the_disks),
+		TEST_WITH_MAP(connection_loss_cancels_pending_logout),
+		TEST_WITH_MAP(session_lost_during_final_logout_is_destroyed),
+		TEST_WITH_MAP(a_session_is_not_destroyed_while_its_io_is_held),
+		TEST_WITH_MAP(session_is_not_polled_while_its_io_is_held),
+		TEST_WITH_MAP(logout_with_writes_in_flight_requires_drain),
+		TEST_WITH_MAP(discarding_a_lost_session_destroys_it),
+		TEST_WITH_MAP(externally_destroyed_session_is_reported_lost),
+		TEST_WITH_MAP(lun_is_deleted_after_maps_release_its_disk),
+		TEST_WITH_MAP(map_is_reported_gone_when_removal_completes),
+		TEST_WITH_MAP(failed_map_removal_republishes_the_table),
+		TEST_WITH_MAP(map_without_dm_device_is_removed_immediately),
+		TEST_WITH_MAP(map_events_and_queries_are_forwarded),
+		TEST_WITH_MAP(new_timeouts_are_applied_to_disks),
+		TEST_WITH_MAP(session_stats_include_the_nexus_number),
+		TEST_ADOPTION(found_sessions_and_ports_have_unique_keys),
+		TEST_ADOPTION(sessions_of_running_iscsid_are_not_adopted),
+		TEST_ADOPTION(a_running_session_is_adopted_without_a_login),
+		TEST_ADOPTION(adoption_reallocates_requests_of_mapped_disks),
+		TEST_ADOPTION(adopted_disconnected_session_keeps_its_disks),
+		TEST_ADOPTION(a_failed_session_is_drained_after_adoption_if_its_map_has_no_path),
+		TEST_ADOPTION(directly_used_disk_is_not_claimed),
+		TEST_ADOPTION(io_hold_time_is_unchanged_for_directly_used_disk),
+		TEST_ADOPTION(first_map_keeps_the_adopted_timeout_of_a_mounted_disk),
+		TEST_WITH_MAP(disk_mounted_just_before_an_outage_waits_for_the_login),
+		TEST_WITH_MAP(table_loads_are_deferred_while_a_plain_disk_waits),
+		TEST_WITH_MAP(unused_disks_and_other_devices_keep_fast_failover),
+		TEST_WITH_MAP(poll_updates_the_timeout_when_use_begins_or_ends),
+		TEST_ADOPTION(map_io_is_released_when_the_long_timeout_expires),
+		TEST_ADOPTION(restart_in_an_outage_does_not_fail_a_mounted_disk),
+		TEST_ADOPTION(old_writes_are_ignored_if_the_adopted_timeout_is_short),
+		TEST_EMPTY(excluded_disk_gives_a_new_session_the_long_timeout),
+		TEST_ADOPTION(a_port_of_another_transport_is_adopted),
+		TEST_EMPTY(foreign_disks_of_a_mapped_lun_are_claimed),
+		TEST_EMPTY(forced_logout_releases_foreign_disks),
+		TEST_EMPTY(own_disk_outside_map_is_not_treated_as_foreign),
+		TEST_EMPTY(a_map_is_ready_when_its_paths_have_their_disks),
+		TEST_WITH_MAP(map_load_after_error_is_reported_once),
+		TEST_WITH_MAP(new_foreign_disk_of_a_mapped_lun_is_claimed),
+		TEST_EMPTY(expected_lun_is_claimed_unless_already_in_use),
+		TEST_EMPTY(foreign_disks_of_a_shared_lun_are_not_claimed),
 	};
 
 	return cmocka_run_group_tests_name("kernel plane", tests, NULL, NULL);

@@ -25,10 +25,10 @@
 
 #define LINES 20000 /* more than any kernel buffer holds */
 
-static int before_fd; /* the original standard error */
+static int saved_stderr; /* the original standard error */
 
 /** A kind of descriptor that temporarily replaces standard error. */
-struct place {
+struct sink {
 	const char *name;
 	int (*open)(int ends[2]); /* reader, writer */
 };
@@ -43,14 +43,14 @@ static int open_pipe(int ends[2])
 	return pipe2(ends, O_CLOEXEC);
 }
 
-static const struct place places[] = {
+static const struct sink sinks[] = {
 	{ "a journal that does not read costs lines, not time", open_socket },
 	{ "so does a pipe", open_pipe },
 };
 
 static void redirect(int fd)
 {
-	before_fd = dup(STDERR_FILENO);
+	saved_stderr = dup(STDERR_FILENO);
 	dup2(fd, STDERR_FILENO);
 	close(fd);
 	log_start(LOG_LEVEL_INFO);
@@ -59,8 +59,8 @@ static void redirect(int fd)
 static void restore(void)
 {
 	log_stop();
-	dup2(before_fd, STDERR_FILENO);
-	close(before_fd);
+	dup2(saved_stderr, STDERR_FILENO);
+	close(saved_stderr);
 }
 
 /* Returns all available data as a NUL-terminated string, which the caller frees. */
@@ -90,15 +90,15 @@ static unsigned int count_lines(const char *text, const char *with)
 	return count;
 }
 
-static void nobody_is_waited_for(void **state)
+static void stalled_reader_drops_lines_without_blocking(void **state)
 {
-	const struct place *place = *state;
+	const struct sink *sink = *state;
 	cleanup(freep) char *before = NULL;
 	cleanup(freep) char *after = NULL;
 	unsigned int lost = 0;
 	int ends[2];
 
-	assert_int_equal(place->open(ends), 0);
+	assert_int_equal(sink->open(ends), 0);
 	redirect(ends[1]);
 	for (unsigned int i = 0; i < LINES; i++)
 		log_line(LOG_LEVEL_INFO, "one of many");
@@ -114,24 +114,24 @@ static void nobody_is_waited_for(void **state)
 	assert_non_null(strstr(after, "them\npathd: somebody reads again\npathd: and all is well\n"));
 }
 
-static int crowded_fd = -1; /* a pipe that poll() fills, to simulate a competing writer */
+static int contended_fd = -1; /* a pipe that poll() fills, to simulate a competing writer */
 
 /* Replaces the C library's function. */
 int poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
-	static const char others[1024];
+	static const char filler[1024];
 	const struct timespec timeout = {
 		.tv_sec = timeout_ms / 1000,
 		.tv_nsec = timeout_ms % 1000 * 1000000L,
 	};
 	const int result = ppoll(fds, count, timeout_ms < 0 ? NULL : &timeout, NULL);
 
-	while (crowded_fd >= 0 && write(crowded_fd, others, sizeof(others)) > 0)
+	while (contended_fd >= 0 && write(contended_fd, filler, sizeof(filler)) > 0)
 		;
 	return result;
 }
 
-static void others_who_fill_a_pipe_cost_a_line(void **state)
+static void line_is_dropped_if_pipe_fills_after_poll(void **state)
 {
 	cleanup(freep) char *text = NULL;
 	char path[32];
@@ -139,12 +139,12 @@ static void others_who_fill_a_pipe_cost_a_line(void **state)
 
 	assert_int_equal(open_pipe(ends), 0);
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", ends[1]);
-	crowded_fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
-	assert_true(crowded_fd >= 0);
+	contended_fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+	assert_true(contended_fd >= 0);
 	redirect(ends[1]);
 	log_line(LOG_LEVEL_INFO, "there was room a moment ago");
-	close(crowded_fd);
-	crowded_fd = -1;
+	close(contended_fd);
+	contended_fd = -1;
 	free(read_all(ends[0]));
 	log_line(LOG_LEVEL_INFO, "somebody reads again");
 	restore();
@@ -160,7 +160,7 @@ int pthread_timedjoin_np(pthread_t thread, void **result, const struct timespec 
 	return pthread_join(thread, result);
 }
 
-static void a_file_has_all_lines(void **state)
+static void regular_file_gets_all_lines(void **state)
 {
 	char path[] = "/tmp/pathd-test-log-XXXXXX";
 	const int fd = mkostemp(path, O_CLOEXEC);
@@ -182,7 +182,7 @@ static void a_file_has_all_lines(void **state)
 	assert_non_null(strstr(text, "many\npathd: the last one\n"));
 }
 
-static void what_others_said_is_one_plain_line(void **state)
+static void control_characters_are_replaced(void **state)
 {
 	cleanup(freep) char *text = NULL;
 	int ends[2];
@@ -253,7 +253,7 @@ static void the_journal_gets_fields(void **state)
 	assert_string_equal(lines, "<4>map data: failing\n");
 }
 
-static void a_journal_that_hangs_costs_lines(void **state)
+static void stalled_journal_drops_lines(void **state)
 {
 	cleanup(freep) char *lines = NULL;
 	unsigned int lost = 0;
@@ -271,19 +271,19 @@ static void a_journal_that_hangs_costs_lines(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(places) + 5] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(sinks) + 5] = { 0 };
 
-	for (size_t i = 0; i < ARRAY_SIZE(places); i++)
-		tests[i] = (struct CMUnitTest){ .name = places[i].name,
-						.test_func = nobody_is_waited_for,
-						.initial_state = (void *)&places[i] };
-	tests[ARRAY_SIZE(places)] = (struct CMUnitTest)cmocka_unit_test(a_file_has_all_lines);
-	tests[ARRAY_SIZE(places) + 1] =
-		(struct CMUnitTest)cmocka_unit_test(what_others_said_is_one_plain_line);
-	tests[ARRAY_SIZE(places) + 2] =
-		(struct CMUnitTest)cmocka_unit_test(others_who_fill_a_pipe_cost_a_line);
-	tests[ARRAY_SIZE(places) + 3] = (struct CMUnitTest)cmocka_unit_test(the_journal_gets_fields);
-	tests[ARRAY_SIZE(places) + 4] =
-		(struct CMUnitTest)cmocka_unit_test(a_journal_that_hangs_costs_lines);
+	for (size_t i = 0; i < ARRAY_SIZE(sinks); i++)
+		tests[i] = (struct CMUnitTest){ .name = sinks[i].name,
+						.test_func = stalled_reader_drops_lines_without_blocking,
+						.initial_state = (void *)&sinks[i] };
+	tests[ARRAY_SIZE(sinks)] = (struct CMUnitTest)cmocka_unit_test(regular_file_gets_all_lines);
+	tests[ARRAY_SIZE(sinks) + 1] =
+		(struct CMUnitTest)cmocka_unit_test(control_characters_are_replaced);
+	tests[ARRAY_SIZE(sinks) + 2] =
+		(struct CMUnitTest)cmocka_unit_test(line_is_dropped_if_pipe_fills_after_poll);
+	tests[ARRAY_SIZE(sinks) + 3] = (struct CMUnitTest)cmocka_unit_test(the_journal_gets_fields);
+	tests[ARRAY_SIZE(sinks) + 4] =
+		(struct CMUnitTest)cmocka_unit_test(stalled_journal_drops_lines);
 	return cmocka_run_group_tests_name("log", tests, NULL, NULL);
 }

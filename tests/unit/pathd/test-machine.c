@@ -22,24 +22,24 @@ struct files {
 
 static void read_files(const struct files *files, struct machine *out)
 {
-	char folder[] = "/tmp/pathd-test-machine-XXXXXX";
+	char dir[] = "/tmp/pathd-test-machine-XXXXXX";
 	char command[600];
 
-	assert_non_null(mkdtemp(folder));
+	assert_non_null(mkdtemp(dir));
 	snprintf(command, sizeof(command),
 		 "cd %s && mkdir -p sys/class/dmi/id proc/sys/kernel && "
 		 "echo '%s' >sys/class/dmi/id/product_uuid && "
 		 "echo '%s' >sys/class/dmi/id/board_serial && "
 		 "echo '%s' >proc/sys/kernel/hostname",
-		 folder, files->uuid, files->serial, files->name);
+		 dir, files->uuid, files->serial, files->name);
 	assert_int_equal(system(command), 0);
-	machine_read(folder, files->state_dir, out);
-	snprintf(command, sizeof(command), "rm -rf %s", folder);
+	machine_read(dir, files->state_dir, out);
+	snprintf(command, sizeof(command), "rm -rf %s", dir);
 	assert_int_equal(system(command), 0);
 }
 
 #define UUID "9b1f0a52-7c6e-4f0b-8d11-5f0c2e7a9d34"
-#define HERE "/var/lib/pathd"
+#define STATE_DIR "/var/lib/pathd"
 
 struct row {
 	const char *name;
@@ -48,10 +48,10 @@ struct row {
 };
 
 static const struct row rows[] = {
-	{ "a machine is the same each time", { UUID, "PF2X", "a", HERE }, { UUID, "PF2X", "a", HERE }, false },
-	{ "another has another number", { UUID, "PF2X", "a", HERE }, { UUID, "PF2Y", "a", HERE }, true },
-	{ "containers on one have names", { UUID, "PF2X", "a", HERE }, { UUID, "PF2X", "b", HERE }, true },
-	{ "daemons beside each other have folders", { UUID, "PF2X", "a", HERE }, { UUID, "PF2X", "a", "/srv" },
+	{ "a machine is the same each time", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2X", "a", STATE_DIR }, false },
+	{ "another has another number", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2Y", "a", STATE_DIR }, true },
+	{ "containers on one have names", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2X", "b", STATE_DIR }, true },
+	{ "daemons beside each other have folders", { UUID, "PF2X", "a", STATE_DIR }, { UUID, "PF2X", "a", "/srv" },
 	  true },
 };
 
@@ -68,7 +68,7 @@ static void check_row(void **state)
 	assert_int_equal(machine_differs(&first, &second), row->differs);
 }
 
-static void what_makers_leave_there_is_no_number(void **state)
+static void placeholder_dmi_values_are_ignored(void **state)
 {
 	static const char *const defaults[] = {
 		"", "00000000-0000-0000-0000-000000000000", "FFFFFFFF-FFFF-FFFF-FFFF-FFFFFFFFFFFF",
@@ -77,7 +77,7 @@ static void what_makers_leave_there_is_no_number(void **state)
 	struct machine machine;
 
 	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++) {
-		read_files(&(struct files){ defaults[i], defaults[i], "a", HERE }, &machine);
+		read_files(&(struct files){ defaults[i], defaults[i], "a", STATE_DIR }, &machine);
 		assert_string_equal(machine.host, "");
 	}
 }
@@ -91,6 +91,6 @@ int main(void)
 						.test_func = check_row,
 						.initial_state = (void *)&rows[i] };
 	tests[ARRAY_SIZE(rows)] =
-		(struct CMUnitTest)cmocka_unit_test(what_makers_leave_there_is_no_number);
+		(struct CMUnitTest)cmocka_unit_test(placeholder_dmi_values_are_ignored);
 	return cmocka_run_group_tests_name("machine", tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ struct seen {
 	char portal[64];
 };
 
-static void take_map(void *owner, const struct manager_map_view *view)
+static void record_map(void *owner, const struct manager_map_view *view)
 {
 	struct seen *seen = owner;
 
@@ -28,119 +28,119 @@ static void take_map(void *owner, const struct manager_map_view *view)
 }
 
 /* Return the view of the map if the status lists it as unhealthy, otherwise zeroes. */
-static struct seen look(struct rig *rig)
+static struct seen unhealthy_map(struct rig *rig)
 {
 	struct seen seen = { 0 };
 
-	manager_visit_troubled_maps(rig->manager, 1, take_map, &seen);
+	manager_visit_unhealthy_maps(rig->manager, 1, record_map, &seen);
 	return seen;
 }
 
-static bool lacks_one(struct rig *rig)
+static bool one_path_is_missing(struct rig *rig)
 {
-	const struct seen seen = look(rig);
+	const struct seen seen = unhealthy_map(rig);
 
 	return seen.map.state == MANAGER_MAP_DEGRADED && seen.map.usable_count == 3 &&
 	       seen.map.path_count == 4;
 }
 
-static bool is_in_order(struct rig *rig, const char *paths)
+static bool is_ok_with_paths(struct rig *rig, const char *paths)
 {
-	return strcmp(rig_map_told(rig, "state"), "ok") == 0 &&
-	       strcmp(rig_map_told(rig, "paths"), paths) == 0 &&
-	       strcmp(rig_map_told(rig, "paths_usable"), paths) == 0;
+	return strcmp(rig_map_field(rig, "state"), "ok") == 0 &&
+	       strcmp(rig_map_field(rig, "paths"), paths) == 0 &&
+	       strcmp(rig_map_field(rig, "paths_usable"), paths) == 0;
 }
 
-static bool is_whole(struct rig *rig)
+static bool has_all_paths(struct rig *rig)
 {
-	return is_in_order(rig, "4") && *rig_map_told(rig, "lost_portal") == '\0';
+	return is_ok_with_paths(rig, "4") && *rig_map_field(rig, "lost_portal") == '\0';
 }
 
-static void log_in_for_good(struct rig *rig)
+static void log_in_persistently(struct rig *rig)
 {
 	const struct manager_login_options options = { .persistent = true };
 
 	rig_log_in(rig, &options);
 }
 
-static void a_map_lacks_the_path_of_a_portal_that_was_away_at_start(void **state)
+static void portal_down_at_start_is_reported_as_missing_path(void **state)
 {
 	struct rig *rig = *state;
 	char portal[32];
 	uint64_t since_us;
 
-	log_in_for_good(rig);
-	rig->portals[2].manner = RIG_REFUSES;
+	log_in_persistently(rig);
+	rig->portals[2].behavior = RIG_REFUSES;
 	rig_restart(rig);
-	rig_run(rig, lacks_one);
-	assert_int_equal(look(rig).map.loss.sessions, 1);
-	assert_string_equal(look(rig).portal, rig_portal_name(rig, 2, portal));
-	assert_false(look(rig).map.loss.refused);
-	since_us = look(rig).map.loss.since_us;
+	rig_run(rig, one_path_is_missing);
+	assert_int_equal(unhealthy_map(rig).map.loss.sessions, 1);
+	assert_string_equal(unhealthy_map(rig).portal, rig_portal_name(rig, 2, portal));
+	assert_false(unhealthy_map(rig).map.loss.refused);
+	since_us = unhealthy_map(rig).map.loss.since_us;
 	rig->portals[2].refusals = 0;
 	while (rig->portals[2].refusals < 3)
 		rig_run(rig, NULL);
-	assert_int_equal(look(rig).map.loss.since_us, since_us); /* not reset by each attempt */
-	rig->portals[2].manner = RIG_ANSWERS;
-	rig_run(rig, is_whole);
+	assert_int_equal(unhealthy_map(rig).map.loss.since_us, since_us); /* not reset by each attempt */
+	rig->portals[2].behavior = RIG_PORTAL_ACCEPTS;
+	rig_run(rig, has_all_paths);
 }
 
-static void a_portal_that_lets_nobody_in_is_told_apart(void **state)
+static void denied_login_is_reported_as_refused(void **state)
 {
 	struct rig *rig = *state;
 
-	log_in_for_good(rig);
-	rig->portals[1].manner = RIG_DENIES;
+	log_in_persistently(rig);
+	rig->portals[1].behavior = RIG_DENIES;
 	rig_restart(rig);
-	rig_run(rig, lacks_one);
-	assert_true(look(rig).map.loss.refused);
+	rig_run(rig, one_path_is_missing);
+	assert_true(unhealthy_map(rig).map.loss.refused);
 }
 
-static void so_is_one_that_says_it_is_out_of_service(void **state)
+static void service_unavailable_is_reported_as_refused(void **state)
 {
 	struct rig *rig = *state;
 
-	log_in_for_good(rig);
-	rig->portals[1].manner = RIG_FAILS;
+	log_in_persistently(rig);
+	rig->portals[1].behavior = RIG_FAILS;
 	rig_restart(rig);
-	rig_run(rig, lacks_one);
-	assert_true(look(rig).map.loss.refused);
+	rig_run(rig, one_path_is_missing);
+	assert_true(unhealthy_map(rig).map.loss.refused);
 }
 
 static bool has_three_of_three(struct rig *rig)
 {
-	return is_in_order(rig, "3");
+	return is_ok_with_paths(rig, "3");
 }
 
-static void who_logs_out_misses_nothing(void **state)
+static void logout_clears_the_missing_path(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char portal[32];
-	const struct manager_which which = { .portal = rig_portal_name(rig, 2, portal) };
+	const struct manager_session_selector which = { .portal = rig_portal_name(rig, 2, portal) };
 
-	log_in_for_good(rig);
-	rig->portals[2].manner = RIG_REFUSES;
+	log_in_persistently(rig);
+	rig->portals[2].behavior = RIG_REFUSES;
 	rig_restart(rig);
-	rig_run(rig, lacks_one);
+	rig_run(rig, one_path_is_missing);
 	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	rig_run(rig, has_three_of_three);
 }
 
-static void a_path_that_went_down_tells_of_its_portal(void **state)
+static void lost_path_is_reported_with_its_portal(void **state)
 {
 	struct rig *rig = *state;
 	char portal[32];
 
-	log_in_for_good(rig);
-	rig->portals[0].manner = RIG_REFUSES;
+	log_in_persistently(rig);
+	rig->portals[0].behavior = RIG_REFUSES;
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
 		if (memcmp(rig->sessions[id].isid, rig->portals[0].last_isid, 6) == 0)
 			rig_lose(rig, id, PLANE_DOWN_RESET);
-	rig_run(rig, lacks_one);
-	assert_string_equal(look(rig).portal, rig_portal_name(rig, 0, portal));
+	rig_run(rig, one_path_is_missing);
+	assert_string_equal(unhealthy_map(rig).portal, rig_portal_name(rig, 0, portal));
 }
 
 /* ---- maps ---- */
@@ -165,26 +165,26 @@ static bool lacks_both_maps(struct rig *rig)
 	return absent_maps(rig) == 2;
 }
 
-static void maps_whose_portals_are_all_away_ought_to_be_there(void **state)
+static void maps_are_missing_while_all_portals_are_down(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
-	log_in_for_good(rig);
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	log_in_persistently(rig);
 	assert_int_equal(absent_maps(rig), 0);
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
+		rig->portals[i].behavior = RIG_REFUSES;
 	rig_restart(rig);
 	rig_run(rig, lacks_both_maps);
 	/* One reachable portal is enough to show that the second LUN no longer exists. */
 	rig->units[1].present = false;
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	while (status_of(rig).maps == 0 || absent_maps(rig) > 0)
 		rig_run(rig, NULL);
 	assert_int_equal(status_of(rig).maps, 1);
 }
 
-static void a_map_that_nobody_logs_in_for_is_not_missed(void **state)
+static void map_of_non_persistent_login_is_not_missing(void **state)
 {
 	struct rig *rig = *state;
 
@@ -195,7 +195,7 @@ static void a_map_that_nobody_logs_in_for_is_not_missed(void **state)
 }
 
 /* An empty list would mean that there are no volumes to wait for. */
-static void the_early_daemon_does_not_know_what_is_bound(void **state)
+static void early_boot_instance_cannot_list_bound_volumes(void **state)
 {
 	struct rig *rig = *state;
 	struct fault fault = { 0 };
@@ -205,21 +205,21 @@ static void the_early_daemon_does_not_know_what_is_bound(void **state)
 	assert_null(manager_describe_volumes(rig->manager, NULL, &fault));
 	assert_int_equal(fault.cause, CAUSE_EARLY_DAEMON);
 	assert_int_equal(manager_bind(rig->manager, NULL, true, NULL, &fault), -EAGAIN);
-	assert_string_equal(rig_told(manager_describe_volumes(rig->manager, "data", &fault), "/0/state"),
+	assert_string_equal(rig_json_field(manager_describe_volumes(rig->manager, "data", &fault), "/0/state"),
 			    "missing");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(a_map_lacks_the_path_of_a_portal_that_was_away_at_start),
-		ROW(a_portal_that_lets_nobody_in_is_told_apart),
-		ROW(so_is_one_that_says_it_is_out_of_service),
-		ROW(who_logs_out_misses_nothing),
-		ROW(a_path_that_went_down_tells_of_its_portal),
-		ROW(maps_whose_portals_are_all_away_ought_to_be_there),
-		ROW(a_map_that_nobody_logs_in_for_is_not_missed),
-		ROW(the_early_daemon_does_not_know_what_is_bound),
+		ROW(portal_down_at_start_is_reported_as_missing_path),
+		ROW(denied_login_is_reported_as_refused),
+		ROW(service_unavailable_is_reported_as_refused),
+		ROW(logout_clears_the_missing_path),
+		ROW(lost_path_is_reported_with_its_portal),
+		ROW(maps_are_missing_while_all_portals_are_down),
+		ROW(map_of_non_persistent_login_is_not_missing),
+		ROW(early_boot_instance_cannot_list_bound_volumes),
 	};
 
 	return cmocka_run_group_tests_name("manager absent", tests, NULL, NULL);

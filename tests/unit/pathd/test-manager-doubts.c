@@ -14,8 +14,8 @@
 #include "base/array.h"
 #include "manager-rig-checks.h"
 
-#define OLD 2 /* last NAA byte of LUN 1 */
-#define NEW 9
+#define OLD_NAA 2 /* last NAA byte of LUN 1 */
+#define NEW_NAA 9
 
 static bool has_two_maps(struct rig *rig)
 {
@@ -27,7 +27,7 @@ static struct rig *log_in_to_two(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = OLD, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = OLD_NAA, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_two_maps);
 	return rig;
@@ -38,7 +38,7 @@ static bool has_one_map(struct rig *rig)
 	return status_of(rig).maps == 1 && status_of(rig).paths_usable == 4;
 }
 
-static bool all_were_asked(struct rig *rig)
+static bool both_luns_revalidated(struct rig *rig)
 {
 	for (size_t i = 0; i < 2; i++) {
 		const struct rig_map *map = &rig->maps[i];
@@ -66,15 +66,15 @@ static size_t count_events(struct rig *rig)
 	return events;
 }
 
-static void a_doubt_has_all_units_asked_and_is_no_news(void **state)
+static void lun_change_revalidates_all_luns_without_events(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
 	const unsigned int publications = rig->maps[0].publications;
 	const size_t events = count_events(rig);
 
-	rig_doubt(rig, 2);
-	assert_false(all_were_asked(rig));
-	rig_run(rig, all_were_asked);
+	rig_report_lun_change(rig, 2);
+	assert_false(both_luns_revalidated(rig));
+	rig_run(rig, both_luns_revalidated);
 	assert_int_equal(count_events(rig), events);
 	assert_int_equal(rig->maps[0].path_count, 4);
 	assert_int_equal(rig->maps[1].path_count, 4);
@@ -82,81 +82,81 @@ static void a_doubt_has_all_units_asked_and_is_no_news(void **state)
 }
 
 /* Session 1 saw LUN changes 1 and 3 and reports them as one event. Session 2 saw change 2. */
-static void the_newest_doubt_counts_whichever_is_told_last(void **state)
+static void newest_lun_change_applies_in_any_report_order(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
 
 	rig->doubts = 3;
-	rig->events->session_doubted(rig->manager, 1, 3);
-	rig->events->session_doubted(rig->manager, 2, 2);
-	rig_run(rig, all_were_asked);
+	rig->events->session_luns_suspect(rig->manager, 1, 3);
+	rig->events->session_luns_suspect(rig->manager, 2, 2);
+	rig_run(rig, both_luns_revalidated);
 }
 
-static void a_unit_that_is_busy_is_no_other(void **state)
+static void busy_lun_is_not_treated_as_replaced(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
 	const size_t events = count_events(rig);
 
 	rig->units[1].busy_pages = 3;
-	rig_doubt(rig, 1);
-	rig_run(rig, all_were_asked);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, both_luns_revalidated);
 	assert_int_equal(rig->units[1].busy_pages, 0);
 	assert_int_equal(rig->doubts, 1);
 	assert_int_equal(count_events(rig), events);
 }
 
-static void who_it_is_counts_before_the_disk_is_read(void **state)
+static void revalidation_does_not_wait_for_test_read(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
 
 	rig->config->map.verify_with = CONFIG_VERIFY_READ;
 	rig->reads_wait = true;
-	rig_doubt(rig, 1);
-	rig_run(rig, all_were_asked);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, both_luns_revalidated);
 	assert_int_equal(status_of(rig).paths_usable, 8);
 }
 
 static uint32_t old_id; /* map id of LUN 1 */
 
-static bool old_map_has_ended(struct rig *rig)
+static bool old_map_was_replaced(struct rig *rig)
 {
 	return !rig_map_by_id(rig, old_id) && has_two_maps(rig);
 }
 
-static bool the_other_has_ended(struct rig *rig)
+static bool old_map_was_replaced_alone(struct rig *rig)
 {
 	return !rig_map_by_id(rig, old_id) && has_one_map(rig);
 }
 
 /* Each of the four sessions detects the removal, which must not start further revalidations. */
-static void a_unit_that_is_gone_is_one_doubt(void **state)
+static void removed_lun_causes_only_one_revalidation(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
 
 	rig->units[1].present = false;
-	rig_doubt(rig, 1);
+	rig_report_lun_change(rig, 1);
 	rig_run(rig, has_one_map);
 	rig_run(rig, NULL);
 	assert_int_equal(rig->doubts, 1);
 }
 
 /* Replace LUN 1 on all paths without raising a unit attention. */
-static void replace_in_silence(struct rig *rig)
+static void replace_lun_silently(struct rig *rig)
 {
 	old_id = rig->maps[1].id;
-	rig->units[1].naa = NEW;
+	rig->units[1].naa = NEW_NAA;
 }
 
-static void what_one_unit_hears_finds_another_that_was_replaced(void **state)
+static void revalidation_detects_silently_replaced_lun(void **state)
 {
 	struct rig *rig = log_in_to_two(state);
 
-	replace_in_silence(rig);
-	rig_doubt(rig, 3);
-	rig_run(rig, old_map_has_ended);
+	replace_lun_silently(rig);
+	rig_report_lun_change(rig, 3);
+	rig_run(rig, old_map_was_replaced);
 }
 
-static void say_that_luns_changed(struct rig *rig)
+static void raise_luns_changed_ua(struct rig *rig)
 {
 	rig->units[0].attention_asc = 0x3f;
 	rig->units[0].attention_ascq = 0x0e;
@@ -165,38 +165,38 @@ static void say_that_luns_changed(struct rig *rig)
 }
 
 /* REPORT LUNS would clear the unit attention before the manager has seen it. */
-static void the_word_is_heard_before_the_next_list(void **state)
+static void unit_attention_is_read_before_report_luns(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.timers.nop_interval_ms = 600000;
 	rig->config->session.scan_interval_ms = 100;
 	log_in_to_two(state);
-	rig->lists_end_attentions = true;
-	replace_in_silence(rig);
-	say_that_luns_changed(rig);
-	rig_run(rig, old_map_has_ended);
+	rig->report_luns_clears_ua = true;
+	replace_lun_silently(rig);
+	raise_luns_changed_ua(rig);
+	rig_run(rig, old_map_was_replaced);
 }
 
-static bool old_unit_has_no_map(struct rig *rig)
+static bool old_lun_has_no_map(struct rig *rig)
 {
 	return !rig_map_by_id(rig, old_id);
 }
 
 /* Since SPC-4, the new LUN may be the only one that reports the change. */
-static void what_a_new_unit_says_has_all_asked(void **state)
+static void unit_attention_of_new_lun_revalidates_all_luns(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.timers.nop_interval_ms = 600000;
 	rig->config->session.scan_interval_ms = 100;
 	log_in_to_two(state);
-	replace_in_silence(rig);
-	say_that_luns_changed(rig);
+	replace_lun_silently(rig);
+	raise_luns_changed_ua(rig);
 	rig->units[2] = rig->units[0];
 	rig->units[2].naa = 3;
 	rig->units[0].attention_asc = 0;
-	rig_run(rig, old_unit_has_no_map);
+	rig_run(rig, old_lun_has_no_map);
 }
 
 static bool all_have_listed(struct rig *rig)
@@ -205,51 +205,51 @@ static bool all_have_listed(struct rig *rig)
 }
 
 /* If LUN 0 is a controller, it has a unit attention for the same change. */
-static void a_controller_repeats_what_is_known(void **state)
+static void controller_lun_causes_no_second_revalidation(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->units[0].device_type = 0x0c;
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = OLD, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = OLD_NAA, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_one_map);
-	say_that_luns_changed(rig);
+	raise_luns_changed_ua(rig);
 	rig->lists = 0;
-	rig_doubt(rig, 1);
+	rig_report_lun_change(rig, 1);
 	rig_run(rig, all_have_listed);
 	assert_int_equal(rig->doubts, 1);
 }
 
-static void each_check_asks_who_the_unit_is(void **state)
+static void periodic_path_check_detects_replaced_lun(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->map.verify_interval_ms = 50;
 	rig_restart(rig); /* paths without a map use the value from startup */
 	log_in_to_two(state);
-	replace_in_silence(rig);
-	rig_run(rig, old_map_has_ended);
+	replace_lun_silently(rig);
+	rig_run(rig, old_map_was_replaced);
 }
 
-static void units_are_asked_in_turn_where_none_hears_of_others(void **state)
+static void without_lun_0_polling_detects_replaced_lun(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.timers.nop_interval_ms = 100;
 	log_in_to_two(state);
 	rig->units[0].present = false;
-	rig_doubt(rig, 1);
+	rig_report_lun_change(rig, 1);
 	rig_run(rig, has_one_map);
-	replace_in_silence(rig);
-	rig_run(rig, the_other_has_ended);
+	replace_lun_silently(rig);
+	rig_run(rig, old_map_was_replaced_alone);
 }
 
 /* A unit attention during path initialization predates any use of the LUN. */
-static void a_login_doubts_nobody(void **state)
+static void unit_attention_at_login_causes_no_revalidation(void **state)
 {
 	struct rig *rig = *state;
 
-	say_that_luns_changed(rig);
+	raise_luns_changed_ua(rig);
 	log_in_to_two(state);
 	assert_int_equal(rig->doubts, 0);
 }
@@ -257,14 +257,14 @@ static void a_login_doubts_nobody(void **state)
 /* ---- many LUNs ---- */
 
 #define CHECK_COMMANDS 3
-#define TURNS 32
+#define CHECK_SLOTS 32
 
 static bool has_all_maps(struct rig *rig)
 {
 	return status_of(rig).maps_ok == RIG_LUNS && status_of(rig).paths_usable == 4 * RIG_LUNS;
 }
 
-static bool each_was_asked(struct rig *rig)
+static bool all_luns_revalidated(struct rig *rig)
 {
 	for (size_t i = 0; i < RIG_LUNS; i++)
 		for (size_t j = 0; j < rig->maps[i].path_count; j++)
@@ -273,7 +273,7 @@ static bool each_was_asked(struct rig *rig)
 	return true;
 }
 
-static bool one_session_is_out(struct rig *rig)
+static bool one_session_has_no_paths(struct rig *rig)
 {
 	return status_of(rig).paths_usable == 3 * RIG_LUNS;
 }
@@ -283,130 +283,130 @@ static struct rig *log_in_to_many(void **state)
 	struct rig *rig = *state;
 
 	for (uint8_t lun = 0; lun < RIG_LUNS; lun++)
-		rig->units[lun] = (struct rig_unit){ .present = true, .naa = lun + 1, .blocks = 4096 };
+		rig->units[lun] = (struct rig_lun){ .present = true, .naa = lun + 1, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_all_maps);
-	rig->most_out = 0;
+	rig->max_batch_commands = 0;
 	return rig;
 }
 
-static void many_units_take_turns(void **state)
+static void concurrent_checks_per_session_are_limited(void **state)
 {
 	struct rig *rig = log_in_to_many(state);
 
-	rig_doubt(rig, 1);
-	rig_run(rig, each_was_asked);
-	assert_in_range(rig->most_out, TURNS, TURNS * CHECK_COMMANDS + 2); /* plus REPORT LUNS */
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, all_luns_revalidated);
+	assert_in_range(rig->max_batch_commands, CHECK_SLOTS, CHECK_SLOTS * CHECK_COMMANDS + 2); /* plus REPORT LUNS */
 	assert_true(has_all_maps(rig));
 }
 
-static void a_silent_port_has_more_asked_at_once(void **state)
+static void unresponsive_port_gets_more_concurrent_checks(void **state)
 {
 	struct rig *rig = log_in_to_many(state);
 
 	rig->sessions[1].deaf = true;
-	rig_doubt(rig, 1);
-	rig_run(rig, one_session_is_out);
-	assert_true(rig->most_out > TURNS * CHECK_COMMANDS + 2);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, one_session_has_no_paths);
+	assert_true(rig->max_batch_commands > CHECK_SLOTS * CHECK_COMMANDS + 2);
 }
 
-static bool has_sent(struct rig *rig)
+static bool sent_full_batch(struct rig *rig)
 {
-	return rig->most_out >= TURNS;
+	return rig->max_batch_commands >= CHECK_SLOTS;
 }
 
-static void turns_that_are_lost_with_a_connection_are_given_anew(void **state)
+static void connection_loss_releases_check_slots(void **state)
 {
 	struct rig *rig = log_in_to_many(state);
 
-	rig_doubt(rig, 1);
-	rig_run(rig, has_sent);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, sent_full_batch);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_all_maps);
-	rig_doubt(rig, 1);
-	rig_run(rig, each_was_asked);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, all_luns_revalidated);
 	assert_true(has_all_maps(rig));
 }
 
-#define SLOW_TURNS 8
+#define SLOW_CHECK_SLOTS 8
 
 static bool has_sent_any(struct rig *rig)
 {
-	return rig->most_out > 0;
+	return rig->max_batch_commands > 0;
 }
 
-static void late_answers_make_fewer_turns_for_a_while(void **state)
+static void slow_responses_temporarily_reduce_check_slots(void **state)
 {
 	struct rig *rig = log_in_to_many(state);
 
 	rig->stall_ms = 1100;
-	rig_doubt(rig, 1);
-	rig_run(rig, has_sent);
-	rig->most_out = 0;
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, sent_full_batch);
+	rig->max_batch_commands = 0;
 	rig_run(rig, has_sent_any);
-	assert_in_range(rig->most_out, SLOW_TURNS * CHECK_COMMANDS, SLOW_TURNS * CHECK_COMMANDS + 2);
-	rig_run(rig, each_was_asked);
-	rig_doubt(rig, 1);
-	rig_run(rig, each_was_asked);
-	assert_true(rig->most_out > SLOW_TURNS * CHECK_COMMANDS + 2);
+	assert_in_range(rig->max_batch_commands, SLOW_CHECK_SLOTS * CHECK_COMMANDS, SLOW_CHECK_SLOTS * CHECK_COMMANDS + 2);
+	rig_run(rig, all_luns_revalidated);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, all_luns_revalidated);
+	assert_true(rig->max_batch_commands > SLOW_CHECK_SLOTS * CHECK_COMMANDS + 2);
 }
 
 #define HUNG (RIG_LUNS - 8)
 
-static bool the_hung_are_out(struct rig *rig)
+static bool hung_luns_are_failed(struct rig *rig)
 {
 	return status_of(rig).paths_usable == 4 * (RIG_LUNS - HUNG);
 }
 
-static bool the_hung_fill_a_line(struct rig *rig)
+static bool hung_luns_fill_check_queue(struct rig *rig)
 {
 	unsigned int ignored = 0;
 
 	for (size_t lun = 0; lun < HUNG; lun++)
 		ignored += rig->units[lun].ignored;
-	return ignored >= 4 * TURNS * CHECK_COMMANDS;
+	return ignored >= 4 * CHECK_SLOTS * CHECK_COMMANDS;
 }
 
 /*
  * Hung LUNs are checked repeatedly, and each check takes the full timeout. I/O to the healthy LUNs
  * waits for their own checks, so those must not queue behind the hung ones.
  */
-static void units_that_hang_do_not_keep_the_others_waiting(void **state)
+static void hung_luns_do_not_delay_checks_of_healthy_luns(void **state)
 {
 	struct rig *rig = log_in_to_many(state);
 
 	for (size_t lun = 0; lun < HUNG; lun++)
 		rig->units[lun].timed_out = true;
-	rig_doubt(rig, 1);
-	rig_run(rig, the_hung_are_out);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, hung_luns_are_failed);
 	for (size_t lun = 0; lun < HUNG; lun++)
 		rig->units[lun].silent = true;
-	rig_run(rig, the_hung_fill_a_line);
-	rig_doubt(rig, 1);
-	rig_run(rig, each_was_asked);
-	assert_true(the_hung_are_out(rig));
+	rig_run(rig, hung_luns_fill_check_queue);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, all_luns_revalidated);
+	assert_true(hung_luns_are_failed(rig));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(a_doubt_has_all_units_asked_and_is_no_news),
-		ROW(the_newest_doubt_counts_whichever_is_told_last),
-		ROW(a_unit_that_is_busy_is_no_other),
-		ROW(who_it_is_counts_before_the_disk_is_read),
-		ROW(a_unit_that_is_gone_is_one_doubt),
-		ROW(what_one_unit_hears_finds_another_that_was_replaced),
-		ROW(the_word_is_heard_before_the_next_list),
-		ROW(what_a_new_unit_says_has_all_asked),
-		ROW(a_controller_repeats_what_is_known),
-		ROW(each_check_asks_who_the_unit_is),
-		ROW(units_are_asked_in_turn_where_none_hears_of_others),
-		ROW(a_login_doubts_nobody),
-		ROW(many_units_take_turns),
-		ROW(a_silent_port_has_more_asked_at_once),
-		ROW(turns_that_are_lost_with_a_connection_are_given_anew),
-		ROW(late_answers_make_fewer_turns_for_a_while),
-		ROW(units_that_hang_do_not_keep_the_others_waiting),
+		ROW(lun_change_revalidates_all_luns_without_events),
+		ROW(newest_lun_change_applies_in_any_report_order),
+		ROW(busy_lun_is_not_treated_as_replaced),
+		ROW(revalidation_does_not_wait_for_test_read),
+		ROW(removed_lun_causes_only_one_revalidation),
+		ROW(revalidation_detects_silently_replaced_lun),
+		ROW(unit_attention_is_read_before_report_luns),
+		ROW(unit_attention_of_new_lun_revalidates_all_luns),
+		ROW(controller_lun_causes_no_second_revalidation),
+		ROW(periodic_path_check_detects_replaced_lun),
+		ROW(without_lun_0_polling_detects_replaced_lun),
+		ROW(unit_attention_at_login_causes_no_revalidation),
+		ROW(concurrent_checks_per_session_are_limited),
+		ROW(unresponsive_port_gets_more_concurrent_checks),
+		ROW(connection_loss_releases_check_slots),
+		ROW(slow_responses_temporarily_reduce_check_slots),
+		ROW(hung_luns_do_not_delay_checks_of_healthy_luns),
 	};
 
 	return cmocka_run_group_tests_name("manager doubts", tests, NULL, NULL);

@@ -24,10 +24,10 @@ static void run_for(struct rig *rig, uint32_t ms)
 	rig_run(rig, has_waited);
 }
 
-static void set_portals(struct rig *rig, enum rig_manner manner)
+static void set_portals(struct rig *rig, enum rig_portal_behavior behavior)
 {
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = manner;
+		rig->portals[i].behavior = behavior;
 }
 
 static bool is_kernel(const struct rig *rig)
@@ -64,7 +64,7 @@ static bool has_path(struct rig *rig)
 	return live_paths(rig) > 0;
 }
 
-/* Can a newer write reach the LUN? The engine orders writes itself, until session_proven(). */
+/* Can a newer write reach the LUN? The engine orders writes itself, until session_drained(). */
 static bool can_overwrite(struct rig *rig)
 {
 	return has_path(rig) && (is_kernel(rig) || is_released(rig));
@@ -93,11 +93,11 @@ static bool one_session_is_left(struct rig *rig)
 static void fail_all_sessions(struct rig *rig)
 {
 	set_portals(rig, RIG_REFUSES);
-	rig->nothing_lost = true;
+	rig->no_unacked_writes = true;
 	for (uint32_t id = 2; id <= RIG_PORTALS; id++)
 		rig_lose(rig, id, PLANE_DOWN_RESET);
 	rig_run(rig, one_session_is_left);
-	rig->nothing_lost = false;
+	rig->no_unacked_writes = false;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 }
 
@@ -127,7 +127,7 @@ static void the_barrier_is_sent_after_an_outage(void **state)
 	struct rig *rig = *state;
 
 	begin_outage(rig);
-	set_portals(rig, RIG_ANSWERS);
+	set_portals(rig, RIG_PORTAL_ACCEPTS);
 	rig_run(rig, can_overwrite);
 	assert_true(has_barrier(rig));
 	rig_run(rig, has_four_up);
@@ -140,7 +140,7 @@ static void writes_wait_for_a_slow_barrier_after_an_outage(void **state)
 
 	begin_outage(rig);
 	rig->units[0].stuck = true;
-	set_portals(rig, RIG_ANSWERS);
+	set_portals(rig, RIG_PORTAL_ACCEPTS);
 	rig_run(rig, has_session_up);
 	run_for(rig, TIMEOUT_MS);
 	assert_false(can_overwrite(rig));
@@ -152,7 +152,7 @@ static void the_timeout_starts_when_another_path_returns(void **state)
 
 	begin_outage(rig);
 	until_us = now_us(rig) + (TIMEOUT_MS - 1) * 1000;
-	rig->portals[1].manner = RIG_ANSWERS;
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, can_overwrite);
 	assert_true(has_waited(rig));
 	assert_int_equal(drain_timeouts(rig, "session"), 1);
@@ -165,18 +165,18 @@ static void the_reconnect_backoff_does_not_use_up_the_timeout(void **state)
 
 	log_in(rig);
 	fail_all_sessions(rig);
-	rig->portals[0].manner = RIG_DENIES;
+	rig->portals[0].behavior = RIG_DENIES;
 	run_for(rig, TIMEOUT_MS);
-	set_portals(rig, RIG_ANSWERS);
+	set_portals(rig, RIG_PORTAL_ACCEPTS);
 	rig_run(rig, can_overwrite);
 	assert_false(has_timed_out(rig));
 }
 
 static void a_logout_does_not_wait_for_the_end_of_an_outage(void **state)
 {
-	const struct manager_which which = { .has_session = true, .session_id = 1 };
+	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	begin_outage(rig);
@@ -194,7 +194,7 @@ static void idle_paths_are_checked_before_the_timeout(void **state)
 	rig->config->session.reinstate_timeout_ms = 2000;
 	set_portals(rig, RIG_REFUSES);
 	rig->units[0].silent = true;
-	rig->nothing_lost = false;
+	rig->no_unacked_writes = false;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_timed_out);
 	assert_true(rig->units[0].ignored >= RIG_PORTALS - 1);
@@ -207,7 +207,7 @@ static void the_barrier_is_sent_after_a_crash_during_an_outage(void **state)
 	begin_outage(rig);
 	crash(rig);
 	outlast_timeout(rig);
-	set_portals(rig, RIG_ANSWERS);
+	set_portals(rig, RIG_PORTAL_ACCEPTS);
 	rig_run(rig, has_path);
 	assert_true(has_barrier(rig));
 	rig_run(rig, has_four_up);
@@ -222,7 +222,7 @@ static void after_a_crash_the_timeout_starts_when_another_path_returns(void **st
 	crash(rig);
 	outlast_timeout(rig);
 	until_us = now_us(rig) + (TIMEOUT_MS - 1) * 1000;
-	rig->portals[1].manner = RIG_ANSWERS;
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_path);
 	assert_true(has_waited(rig));
 	assert_true(has_timed_out(rig));
@@ -242,11 +242,11 @@ static void a_lun_that_is_listed_late_after_a_crash_and_an_outage_waits(void **s
 	outlast_timeout(rig);
 	rig->config->session.reinstate_timeout_ms = 2000;
 	rig->units[0].present = false;
-	set_portals(rig, RIG_ANSWERS);
+	set_portals(rig, RIG_PORTAL_ACCEPTS);
 	until_us = now_us(rig) + 1999000;
 	rig_run(rig, all_sessions_are_up);
 	rig->units[0].present = true;
-	assert_int_equal(manager_rescan(rig->manager, &(struct manager_which){ .all = true }, NULL, NULL), 0);
+	assert_int_equal(manager_rescan(rig->manager, &(struct manager_session_selector){ .all = true }, NULL, NULL), 0);
 	rig_run(rig, has_path);
 	assert_true(has_waited(rig));
 }
@@ -260,12 +260,12 @@ static void no_path_fail_releases_held_io_without_waiting_for_the_timer(void **s
 	rig->config->session.reinstate_timeout_ms = 600000;
 	fail_all_sessions(rig);
 	rig_run(rig, is_released);
-	rig->portals[1].manner = RIG_ANSWERS;
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_session_up);
 	rig_run(rig, NULL);
 	assert_false(has_path(rig));
-	assert_string_equal(rig_map_told(rig, "state"), "failing");
-	rig->portals[0].manner = RIG_ANSWERS;
+	assert_string_equal(rig_map_field(rig, "state"), "failing");
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_path);
 	assert_true(has_barrier(rig));
 }
@@ -277,7 +277,7 @@ static void the_timeout_runs_if_the_only_session_logs_in_but_cannot_drain(void *
 
 	begin_outage(rig);
 	rig->portals[0].tag = 10;
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, can_overwrite);
 	assert_true(has_timed_out(rig));
 }

@@ -10,7 +10,7 @@
 
 static void add_lun(struct rig *rig, unsigned int lun)
 {
-	rig->units[lun] = (struct rig_unit){ .present = true, .naa = 1, .blocks = 2048 };
+	rig->units[lun] = (struct rig_lun){ .present = true, .naa = 1, .blocks = 2048 };
 }
 
 static void log_in_twice(struct rig *rig)
@@ -117,7 +117,7 @@ static void a_clone_does_not_replace_a_missing_original(void **state)
 static void a_clone_is_used_after_the_map_is_deleted(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	add_lun(rig, 1);
@@ -126,7 +126,7 @@ static void a_clone_is_used_after_the_map_is_deleted(void **state)
 	rescan(rig, 0);
 	RUN_UNTIL(rig, status_of(rig).maps == 0);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_forget(rig->manager, "mpath0", false, &reply, NULL), 0);
+	assert_int_equal(manager_map_purge(rig->manager, "mpath0", false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	rescan(rig, 0);
 	assert_uses(rig, 1, 0);
@@ -180,8 +180,8 @@ static void ports_of_other_transports_use_the_same_lun(void **state)
 
 	renumber(rig, 0, 1);
 	add_lun(rig, 2);
-	rig_tell_port(rig, 11, "2:0:0", 1U << 1 | 1U << 2);
-	rig_tell_port(rig, 12, "3:0:0", 1U << 1 | 1U << 2);
+	rig_hotplug_port(rig, 11, "2:0:0", 1U << 1 | 1U << 2);
+	rig_hotplug_port(rig, 12, "3:0:0", 1U << 1 | 1U << 2);
 	assert_uses(rig, 1, 2);
 }
 

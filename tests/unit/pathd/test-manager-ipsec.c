@@ -21,7 +21,7 @@
 
 static unsigned int pins;
 
-int xfrm_guard(const union resolve_address *portal, bool wanted, struct fault *fault)
+int xfrm_set_drop_policy(const union resolve_address *portal, bool wanted, struct fault *fault)
 {
 	return 0;
 }
@@ -53,7 +53,7 @@ int xfrm_pin(int fd, int family, const struct xfrm_protection *protection, struc
 
 static int add(struct rig *rig, unsigned int portal, bool force)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 	char name[32];
@@ -96,72 +96,72 @@ static bool is_adopted(struct rig *rig)
 	return rig->kernel.adoption_ends == 1;
 }
 
-static void be_patient(struct rig *rig)
+static void set_long_login_timeout(struct rig *rig)
 {
 	rig->config->session.login_timeout_ms = 60000;
 }
 
 static struct rig *start(void **state)
 {
-	*state = rig_new_kernel(be_patient);
+	*state = rig_new_kernel(set_long_login_timeout);
 	rig_run(*state, is_adopted);
 	return *state;
 }
 
-static bool is_in_with_ipsec(struct rig *rig)
+static bool is_up_with_ipsec(struct rig *rig)
 {
-	return status_of(rig).sessions_up == 1 && strcmp(rig_session_told(rig, 1, "ipsec"), "true") == 0;
+	return status_of(rig).sessions_up == 1 && strcmp(rig_session_field(rig, 1, "ipsec"), "true") == 0;
 }
 
-static void a_session_of_iscsid_logs_in_anew(void **state)
+static void adopted_iscsid_session_reconnects_with_ipsec(void **state)
 {
 	struct rig *rig = start(state);
 
 	assert_int_equal(add(rig, 0, false), 0);
 	restart_with_session_at(rig, 0);
-	rig_run(rig, is_in_with_ipsec);
+	rig_run(rig, is_up_with_ipsec);
 	assert_int_not_equal(pins, 0);
 }
 
-static void so_does_one_that_was_sent_there(void **state)
+static void adopted_redirected_session_reconnects_with_ipsec(void **state)
 {
 	struct rig *rig = start(state);
 
-	rig->portals[0].manner = RIG_MOVED;
+	rig->portals[0].behavior = RIG_MOVED;
 	assert_int_equal(add(rig, 1, false), 0);
 	restart_with_session_at(rig, 1);
-	rig_run(rig, is_in_with_ipsec);
+	rig_run(rig, is_up_with_ipsec);
 	assert_int_not_equal(pins, 0);
 }
 
-static void adding_sees_where_a_session_was_sent(void **state)
+static void ipsec_add_detects_session_redirected_to_portal(void **state)
 {
 	struct rig *rig = start(state);
 
-	rig->portals[0].manner = RIG_MOVED;
+	rig->portals[0].behavior = RIG_MOVED;
 	restart_with_session_at(rig, 1);
 	rig_run(rig, is_adopted);
 	assert_int_equal(add(rig, 1, false), -EBUSY);
 	assert_int_equal(add(rig, 1, true), 0);
-	rig_run(rig, is_in_with_ipsec);
+	rig_run(rig, is_up_with_ipsec);
 }
 
 static pthread_mutex_t name_server = PTHREAD_MUTEX_INITIALIZER;
 
-static void ask_name_server(struct pool_job *job)
+static void run_hanging_lookup(struct pool_job *job)
 {
 	pthread_mutex_lock(&name_server);
 	pthread_mutex_unlock(&name_server);
 }
 
-static void nothing_follows(struct pool_job *job)
+static void on_lookup_done(struct pool_job *job)
 {
 }
 
 /* The rig's pool has a single thread for name lookups. */
-static void a_name_server_that_hangs_keeps_nobody_out(void **state)
+static void hanging_name_lookup_does_not_block_ipsec_login(void **state)
 {
-	static struct pool_job job = { .run = ask_name_server, .done = nothing_follows, .lane = POOL_LANE_ANY };
+	static struct pool_job job = { .run = run_hanging_lookup, .done = on_lookup_done, .lane = POOL_QUEUE_ANY };
 	struct rig *rig = start(state);
 
 	rig->portals_listed = 1;
@@ -169,7 +169,7 @@ static void a_name_server_that_hangs_keeps_nobody_out(void **state)
 	pool_submit(rig->pool, &job);
 	assert_int_equal(add(rig, 0, false), 0);
 	rig_log_in(rig, NULL);
-	rig_run(rig, is_in_with_ipsec);
+	rig_run(rig, is_up_with_ipsec);
 	pthread_mutex_unlock(&name_server);
 }
 
@@ -177,10 +177,10 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_teardown(function, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(a_session_of_iscsid_logs_in_anew),
-		TEST(so_does_one_that_was_sent_there),
-		TEST(adding_sees_where_a_session_was_sent),
-		TEST(a_name_server_that_hangs_keeps_nobody_out),
+		TEST(adopted_iscsid_session_reconnects_with_ipsec),
+		TEST(adopted_redirected_session_reconnects_with_ipsec),
+		TEST(ipsec_add_detects_session_redirected_to_portal),
+		TEST(hanging_name_lookup_does_not_block_ipsec_login),
 	};
 
 	return cmocka_run_group_tests_name("manager ipsec", tests, NULL, NULL);

@@ -43,10 +43,10 @@ static bool is_settled(struct rig *rig)
 	return rig->kernel.adoption_ends > 0 && pool_pending(rig->pool) == 0;
 }
 
-static struct rig *start(void **state, unsigned int port_count, const char *said, bool is_early)
+static struct rig *start(void **state, unsigned int port_count, const char *entry, bool is_early)
 {
 	ports = port_count;
-	line = said;
+	line = entry;
 	early = is_early;
 	*state = rig_new_kernel(prepare);
 	rig_run(*state, is_settled);
@@ -54,7 +54,7 @@ static struct rig *start(void **state, unsigned int port_count, const char *said
 }
 
 /* Return the text after the WWID in the file's first line, or "none" if there is no file. */
-static const char *noted(struct rig *rig)
+static const char *recorded_entry(struct rig *rig)
 {
 	static char text[256];
 	cleanup(fclosep) FILE *file = NULL;
@@ -78,67 +78,67 @@ static int learn_wwid(void **state)
 
 /* ---- which maps are recorded ---- */
 
-static void a_map_of_another_transport_is_noted_until_it_is_removed(void **state)
+static void non_iscsi_map_is_recorded_until_removed(void **state)
 {
 	struct rig *rig = start(state, 2, NULL, false);
-	struct rig_answer answer = { 0 };
+	struct rig_command_result answer = { 0 };
 	struct manager_reply reply = rig_reply(&answer);
 
-	assert_string_equal(noted(rig), " mpath0\n");
+	assert_string_equal(recorded_entry(rig), " mpath0\n");
 	rig_restart(rig);
-	assert_string_equal(rig->kernel.expected_unit, wwid);
+	assert_string_equal(rig->kernel.expected_wwid, wwid);
 	rig_run(rig, NULL);
 	assert_int_equal(manager_map_remove(rig->manager, "mpath0", false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
-	assert_string_equal(noted(rig), "none");
-	assert_string_equal(rig->kernel.expected_unit, "");
+	assert_string_equal(recorded_entry(rig), "none");
+	assert_string_equal(rig->kernel.expected_wwid, "");
 }
 
-static void a_unit_that_somebody_uses_is_not(void **state)
+static void directly_used_lun_is_not_recorded(void **state)
 {
 	struct rig *rig = start(state, 2, NULL, false);
 
 	rig->kernel.has_no_maps = true;
-	rig->events->map_trouble(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ .code = -EBUSY });
-	assert_string_equal(noted(rig), "none");
+	rig->events->map_load_error(rig->manager, rig_map(rig, NULL)->id, &(struct fault){ .code = -EBUSY });
+	assert_string_equal(recorded_entry(rig), "none");
 }
 
-static void nor_is_one_that_is_claimed_no_more(void **state)
+static void excluded_lun_is_no_longer_recorded(void **state)
 {
 	struct rig *rig = start(state, 2, NULL, false);
 
 	rig->config->claim.exclude[0] = (struct config_pattern){ "*", "*", "*" };
 	rig->config->claim.exclude_count = 1;
 	rig_restart(rig);
-	assert_string_equal(noted(rig), "none");
-	assert_string_equal(rig->kernel.expected_unit, "");
+	assert_string_equal(recorded_entry(rig), "none");
+	assert_string_equal(rig->kernel.expected_wwid, "");
 }
 
-static void nor_any_when_other_transports_are_left_alone(void **state)
+static void no_map_is_recorded_if_only_iscsi_is_claimed(void **state)
 {
 	struct rig *rig = start(state, 0, " data", false);
 
 	rig->config->claim.transports = CONFIG_TRANSPORTS_ISCSI;
 	rig_restart(rig);
-	assert_string_equal(noted(rig), "none");
+	assert_string_equal(recorded_entry(rig), "none");
 }
 
-static void a_map_of_iscsi_is_when_the_system_is_on_it(void **state)
+static void iscsi_map_is_recorded_only_if_it_is_a_system_map(void **state)
 {
 	struct rig *rig = start(state, 0, NULL, false);
 
 	rig_log_in(rig, NULL);
-	assert_string_equal(noted(rig), "none");
+	assert_string_equal(recorded_entry(rig), "none");
 	assert_int_equal(rig_map(rig, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
 	strcpy(rig->system_maps.wwids[rig->system_maps.count++], wwid);
 	rig->config->reservation.use = true;
 	rig_restart(rig);
-	rig_run(rig, has_four);
-	assert_string_equal(noted(rig), " mpath0\n");
+	rig_run(rig, has_four_live_paths);
+	assert_string_equal(recorded_entry(rig), " mpath0\n");
 	assert_int_equal(rig_map(rig, NULL)->no_path, PLANE_NO_PATH_QUEUE);
 }
 
-static void its_portals_get_no_ipsec(void **state)
+static void ipsec_is_refused_for_portals_of_a_system_map(void **state)
 {
 	struct rig *rig = start(state, 0, NULL, false);
 	struct fault fault = { 0 };
@@ -151,53 +151,53 @@ static void its_portals_get_no_ipsec(void **state)
 	assert_non_null(strstr(fault.text, "the system itself is on map mpath0"));
 }
 
-static void protection_is_noted(void **state)
+static void use_of_reservations_is_recorded(void **state)
 {
 	struct rig *rig = start(state, 2, NULL, false);
 
 	rig->config->reservation.use = true;
 	rig_restart(rig);
-	assert_string_equal(noted(rig), " mpath0 protected\n");
+	assert_string_equal(recorded_entry(rig), " mpath0 protected\n");
 }
 
 /* ---- early-boot instance ---- */
 
-static void one_path_is_enough_for_a_known_map_which_has_its_name(void **state)
+static void recorded_map_is_created_with_its_name_on_one_path(void **state)
 {
 	assert_non_null(rig_map(start(state, 1, " data", true), "data"));
 }
 
-static void one_without_a_name_is_called_by_its_wwid(void **state)
+static void recorded_map_without_name_is_named_by_wwid(void **state)
 {
 	assert_non_null(rig_map(start(state, 2, "", true), wwid));
 }
 
-static void a_protected_one_waits_and_nobody_else_gets_it(void **state)
+static void lun_with_reservations_is_claimed_but_gets_no_map(void **state)
 {
 	struct rig *rig = start(state, 2, " data protected", true);
 
 	assert_int_equal(status_of(rig).maps, 0);
-	assert_string_equal(rig->kernel.expected_unit, wwid);
+	assert_string_equal(rig->kernel.expected_wwid, wwid);
 }
 
-static void of_units_that_are_not_known_only_those_of_iscsi_get_maps(void **state)
+static void unrecorded_lun_gets_a_map_only_over_iscsi(void **state)
 {
 	struct rig *rig = start(state, 2, NULL, true);
 
 	assert_int_equal(status_of(rig).maps, 0);
 	rig_log_in(rig, NULL);
 	assert_non_null(rig_map(rig, wwid));
-	assert_string_equal(noted(rig), "none");
+	assert_string_equal(recorded_entry(rig), "none");
 }
 
-static void the_early_daemon_asks_no_isns_server(void **state)
+static void early_boot_instance_refuses_isns(void **state)
 {
 	struct rig *rig = start(state, 0, NULL, true);
 
 	assert_int_equal(manager_isns_add(rig->manager, "127.0.0.1", NULL, true, NULL, NULL), -EPERM);
 }
 
-static void nor_does_it_take_ipsec(void **state)
+static void early_boot_instance_refuses_ipsec(void **state)
 {
 	struct rig *rig = start(state, 0, NULL, true);
 	struct fault fault = { 0 };
@@ -209,19 +209,19 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_teardown(function, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(a_map_of_another_transport_is_noted_until_it_is_removed),
-		TEST(a_unit_that_somebody_uses_is_not),
-		TEST(nor_is_one_that_is_claimed_no_more),
-		TEST(nor_any_when_other_transports_are_left_alone),
-		TEST(a_map_of_iscsi_is_when_the_system_is_on_it),
-		TEST(its_portals_get_no_ipsec),
-		TEST(protection_is_noted),
-		TEST(one_path_is_enough_for_a_known_map_which_has_its_name),
-		TEST(one_without_a_name_is_called_by_its_wwid),
-		TEST(a_protected_one_waits_and_nobody_else_gets_it),
-		TEST(of_units_that_are_not_known_only_those_of_iscsi_get_maps),
-		TEST(the_early_daemon_asks_no_isns_server),
-		TEST(nor_does_it_take_ipsec),
+		TEST(non_iscsi_map_is_recorded_until_removed),
+		TEST(directly_used_lun_is_not_recorded),
+		TEST(excluded_lun_is_no_longer_recorded),
+		TEST(no_map_is_recorded_if_only_iscsi_is_claimed),
+		TEST(iscsi_map_is_recorded_only_if_it_is_a_system_map),
+		TEST(ipsec_is_refused_for_portals_of_a_system_map),
+		TEST(use_of_reservations_is_recorded),
+		TEST(recorded_map_is_created_with_its_name_on_one_path),
+		TEST(recorded_map_without_name_is_named_by_wwid),
+		TEST(lun_with_reservations_is_claimed_but_gets_no_map),
+		TEST(unrecorded_lun_gets_a_map_only_over_iscsi),
+		TEST(early_boot_instance_refuses_isns),
+		TEST(early_boot_instance_refuses_ipsec),
 	};
 
 	return cmocka_run_group_tests_name("manager known", tests, learn_wwid, NULL);

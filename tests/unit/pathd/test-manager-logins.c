@@ -16,7 +16,7 @@ static const struct secret secret = { .bytes = "123456789abc", .length = 12 };
 
 static void log_in(struct rig *rig, const struct manager_login_options *options)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, options, &reply, NULL),
@@ -27,8 +27,8 @@ static void log_in(struct rig *rig, const struct manager_login_options *options)
 
 static void log_out(struct rig *rig)
 {
-	const struct manager_which which = { .target = RIG_TARGET };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .target = RIG_TARGET };
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_logout(rig->manager, &which, true, &reply, NULL), 0);
@@ -38,7 +38,7 @@ static void log_out(struct rig *rig)
 
 /* ---- options ---- */
 
-static void options_count_for_sessions_that_are_there(void **state)
+static void new_options_apply_to_existing_sessions(void **state)
 {
 	struct rig *rig = *state;
 	struct manager_login_options options = { 0 };
@@ -56,7 +56,7 @@ static void options_count_for_sessions_that_are_there(void **state)
 	assert_false(rig->portals[1].asked_for_digest);
 }
 
-static void what_is_not_said_of_a_stored_login_stays(void **state)
+static void omitted_options_keep_their_stored_values(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options chap = {
@@ -75,7 +75,7 @@ static void what_is_not_said_of_a_stored_login_stays(void **state)
 	assert_int_equal(rig_count_chap(rig), 4);
 }
 
-static void options_count_for_all_sessions_of_a_portal(void **state)
+static void new_options_apply_to_all_sessions_of_a_portal(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options twice = { .sessions = 2 };
@@ -90,7 +90,7 @@ static void options_count_for_all_sessions_of_a_portal(void **state)
 }
 
 /* This holds whether or not the login currently has a session. */
-static void what_is_said_of_a_stored_login_is_stored(void **state)
+static void new_options_of_a_persistent_login_are_stored(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options persistent = { .persistent = true };
@@ -123,59 +123,59 @@ static struct manager_login_options as_user(const char *user)
 	};
 }
 
-static void let_in(struct rig *rig, const char *user)
+static void set_accepted_user(struct rig *rig, const char *user)
 {
 	for (size_t i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].user = user;
 }
 
-static bool has_a_stranger(struct rig *rig)
+static bool login_was_rejected(struct rig *rig)
 {
 	return rig->portals[0].strangers > 0;
 }
 
 /* Drop the session to the first portal, with no writes in flight. */
-static void lose_one(struct rig *rig)
+static void drop_first_session(struct rig *rig)
 {
 	uint32_t id = 0;
 
 	while (rig->sessions[id].nexus == 0)
 		id++;
-	rig->nothing_lost = true;
+	rig->no_unacked_writes = true;
 	rig_lose(rig, id, PLANE_DOWN_RESET);
 }
 
-static void lose_for_a_while(struct rig *rig)
+static void drop_and_reconnect(struct rig *rig)
 {
-	lose_one(rig);
+	drop_first_session(rig);
 	rig_run(rig, has_four_up);
 }
 
-static size_t former_sessions(struct rig *rig)
+static size_t count_previous_credentials(struct rig *rig)
 {
 	size_t count = 0;
 
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		count += strcmp(rig_session_told(rig, id, "former"), "true") == 0;
+		count += strcmp(rig_session_field(rig, id, "former"), "true") == 0;
 	return count;
 }
 
-static void a_session_shows_what_let_it_in(void **state)
+static void session_reports_the_credentials_it_logged_in_with(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options before = as_user("before"), after = as_user("after");
 
 	rig_log_in(rig, &before);
-	assert_int_equal(former_sessions(rig), 0);
+	assert_int_equal(count_previous_credentials(rig), 0);
 	log_in(rig, &after);
-	assert_int_equal(former_sessions(rig), 4);
-	assert_string_equal(rig_session_told(rig, 4, "chap_user"), "before");
-	lose_for_a_while(rig);
-	assert_int_equal(former_sessions(rig), 3);
+	assert_int_equal(count_previous_credentials(rig), 4);
+	assert_string_equal(rig_session_field(rig, 4, "chap_user"), "before");
+	drop_and_reconnect(rig);
+	assert_int_equal(count_previous_credentials(rig), 3);
 	reboot(rig);
 	rig_run(rig, has_four_up);
-	assert_int_equal(former_sessions(rig), 0);
-	assert_string_equal(rig_session_told(rig, 4, "chap_user"), "after");
+	assert_int_equal(count_previous_credentials(rig), 0);
+	assert_string_equal(rig_session_field(rig, 4, "chap_user"), "after");
 }
 
 static void a_secret_may_change_at_the_target_first(void **state)
@@ -183,67 +183,67 @@ static void a_secret_may_change_at_the_target_first(void **state)
 	struct rig *rig = *state;
 	const struct manager_login_options before = as_user("before"), after = as_user("after");
 
-	let_in(rig, "before");
+	set_accepted_user(rig, "before");
 	rig_log_in(rig, &before);
-	let_in(rig, "after");
+	set_accepted_user(rig, "after");
 	log_in(rig, &after);
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 	assert_int_equal(rig->portals[0].strangers, 0);
 }
 
-static void a_secret_may_change_here_first(void **state)
+static void a_secret_may_change_at_the_initiator_first(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options before = as_user("before"), after = as_user("after");
 
-	let_in(rig, "before");
+	set_accepted_user(rig, "before");
 	rig_log_in(rig, &before);
 	log_in(rig, &after);
-	lose_for_a_while(rig);
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
+	drop_and_reconnect(rig);
 	assert_int_equal(rig->portals[0].strangers, 2);
 	assert_int_equal(count_events_of(rig, EVENT_PREVIOUS_LOGIN_SETTINGS_USED), 1);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
-	let_in(rig, "after");
-	lose_for_a_while(rig);
+	set_accepted_user(rig, "after");
+	drop_and_reconnect(rig);
 	/* The target has accepted the new credentials, so the previous ones are no longer tried. */
-	let_in(rig, "before");
+	set_accepted_user(rig, "before");
 	rig->portals[0].strangers = 0;
-	lose_one(rig);
-	rig_run(rig, has_a_stranger);
+	drop_first_session(rig);
+	rig_run(rig, login_was_rejected);
 	rig_run(rig, NULL);
 	assert_int_equal(status_of(rig).sessions_up, 3);
 }
 
-static void a_target_may_refuse_without_a_word(void **state)
+static void closed_connection_falls_back_to_previous_secret(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options before = as_user("before"), after = as_user("after");
 
-	let_in(rig, "before");
+	set_accepted_user(rig, "before");
 	rig_log_in(rig, &before);
 	log_in(rig, &after);
 	rig->portals[0].hangs_up = true;
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 	assert_int_equal(rig->portals[0].strangers, 1);
 }
 
 /* Otherwise a target could avoid authenticating itself by rejecting the new credentials. */
-static void a_target_that_is_to_prove_itself_is_not_asked_without(void **state)
+static void mutual_chap_does_not_fall_back_to_one_way_chap(void **state)
 {
 	struct rig *rig = *state;
 	const struct secret theirs = { .bytes = "abcdefghijkl", .length = 12 };
 	const struct manager_login_options before = as_user("before");
 	struct manager_login_options after = as_user("after");
 
-	let_in(rig, "before");
+	set_accepted_user(rig, "before");
 	rig_log_in(rig, &before);
 	after.auth = STORE_AUTH_MUTUAL;
 	after.target_secret = &theirs;
 	log_in(rig, &after);
-	lose_one(rig);
-	rig_run(rig, has_a_stranger);
+	drop_first_session(rig);
+	rig_run(rig, login_was_rejected);
 	rig_run(rig, NULL);
 	assert_int_equal(status_of(rig).sessions_up, 3);
 }
@@ -256,7 +256,7 @@ static int try_chap(struct rig *rig, bool one_way)
 		.secret = &secret,
 		.one_way = one_way,
 	};
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
@@ -266,7 +266,7 @@ static int try_chap(struct rig *rig, bool one_way)
 }
 
 /* The rig's target never authenticates itself. */
-static void targets_prove_the_secret_that_is_set_for_all(void **state)
+static void default_target_secret_requires_mutual_chap(void **state)
 {
 	struct rig *rig = *state;
 	const struct secret theirs = { .bytes = "abcdefghijkl", .length = 12 };
@@ -275,7 +275,7 @@ static void targets_prove_the_secret_that_is_set_for_all(void **state)
 	log_out(rig);
 	assert_int_equal(try_chap(rig, false), 0);
 	rig_set_target_secret(rig, &theirs);
-	lose_for_a_while(rig); /* an existing one-way CHAP session still reconnects */
+	drop_and_reconnect(rig); /* an existing one-way CHAP session still reconnects */
 	log_out(rig);
 	assert_true(try_chap(rig, false) < 0);
 	assert_int_equal(try_chap(rig, true), 0);
@@ -285,7 +285,7 @@ static void targets_prove_the_secret_that_is_set_for_all(void **state)
 }
 
 /* No session was logged in when the secret was removed, so none has it as previous credentials. */
-static void a_stored_login_outlives_the_secret_that_is_set_for_all(void **state)
+static void stored_login_works_after_target_secret_is_removed(void **state)
 {
 	struct rig *rig = *state;
 	const struct secret theirs = { .bytes = "abcdefghijkl", .length = 12 };
@@ -313,7 +313,7 @@ static void a_stored_login_outlives_the_secret_that_is_set_for_all(void **state)
 
 static void rename_node(struct rig *rig, const char *name)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_node_set_name(rig->manager, name, &reply, NULL), 0);
@@ -321,52 +321,52 @@ static void rename_node(struct rig *rig, const char *name)
 	assert_int_equal(answer.code, 0);
 }
 
-static void list_name(struct rig *rig, const char *name)
+static void set_accepted_initiator(struct rig *rig, const char *name)
 {
 	for (size_t i = 0; i < RIG_PORTALS; i++)
 		rig->portals[i].initiator = name;
 }
 
-static void a_renamed_node_keeps_its_storage(void **state)
+static void renamed_node_falls_back_to_old_name_if_rejected(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options persistent = { .persistent = true };
 
 	rename_node(rig, OLD_NAME);
-	list_name(rig, OLD_NAME);
+	set_accepted_initiator(rig, OLD_NAME);
 	rig_log_in(rig, &persistent);
 	rename_node(rig, NEW_NAME);
 	assert_int_equal(status_of(rig).sessions_up, 4);
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 	assert_int_equal(rig->portals[0].strangers, 1);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
-	list_name(rig, NEW_NAME);
-	lose_for_a_while(rig);
+	set_accepted_initiator(rig, NEW_NAME);
+	drop_and_reconnect(rig);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
 	rig->portals[0].strangers = 0;
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 	assert_int_equal(rig->portals[0].strangers, 0);
 }
 
 /* The target presents its LUNs only to the old initiator name. */
-static void rename_and_lose(struct rig *rig)
+static void rename_and_reconnect(struct rig *rig)
 {
 	rename_node(rig, OLD_NAME);
 	rig->shown_to = OLD_NAME;
 	rig_log_in(rig, NULL);
 	rename_node(rig, NEW_NAME);
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 }
 
 /* The target accepts logins from any initiator name. */
-static void units_may_be_shown_to_the_old_name_only(void **state)
+static void renamed_node_falls_back_if_new_name_sees_no_luns(void **state)
 {
 	struct rig *rig = *state;
 
-	rename_and_lose(rig);
-	lose_for_a_while(rig);
+	rename_and_reconnect(rig);
+	drop_and_reconnect(rig);
 	assert_int_equal(events_about(rig, "session", "shows no units to the new name"), 1);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
@@ -377,20 +377,20 @@ static void units_may_be_shown_to_the_old_name_only(void **state)
 }
 
 /* In the kernel data plane, the session changes its initiator name and keeps its disks. */
-static void a_kept_session_goes_back_to_the_old_name(void **state)
+static void kernel_session_falls_back_to_the_old_name(void **state)
 {
 	struct rig *rig = *state;
 
-	rename_and_lose(rig);
+	rename_and_reconnect(rig);
 	assert_string_equal(rig->sessions[1].names.initiator_name, OLD_NAME);
 	rig_restart(rig);
 	rig_run(rig, has_four_up);
 	rig->shown_to = NULL;
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 	assert_string_equal(rig->sessions[1].names.initiator_name, NEW_NAME);
 }
 
-static void a_login_that_a_file_says_stays_the_files(void **state)
+static void configured_login_keeps_its_file_after_node_rename(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true, .file = "storage.conf" };
@@ -399,7 +399,7 @@ static void a_login_that_a_file_says_stays_the_files(void **state)
 	rename_node(rig, OLD_NAME);
 	rig_log_in(rig, &options);
 	rename_node(rig, NEW_NAME);
-	rig->nothing_lost = true;
+	rig->no_unacked_writes = true;
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++) {
 		rig_lose(rig, id, PLANE_DOWN_RESET);
 		rig_run(rig, has_four_up);
@@ -416,24 +416,24 @@ static bool has_three_up(struct rig *rig)
 	return status_of(rig).sessions_up == 3;
 }
 
-static void a_target_hears_its_name_as_it_spells_it(void **state)
+static void login_uses_target_name_case_from_discovery(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options persistent = { .persistent = true };
 
 	rig->spelling = "iqn.2026-01.org.example:Rig";
 	rig_log_in(rig, &persistent); /* uses the normalized name */
-	rig->portals[0].manner = RIG_REFUSES; /* rediscovery fails */
+	rig->portals[0].behavior = RIG_REFUSES; /* rediscovery fails */
 	rig_restart(rig);
 	rig_run(rig, has_three_up);
 }
 
 /* A caller of iscsiadm knows the target from elsewhere; pathd has not discovered it. */
-static void one_that_is_not_listed_hears_it_as_its_caller_does(void **state)
+static void login_without_discovery_keeps_callers_name_case(void **state)
 {
 	const struct manager_login_options unlisted = { .unlisted = true };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 	const char *portal = rig_portal_name(rig, 0, text);
@@ -445,22 +445,22 @@ static void one_that_is_not_listed_hears_it_as_its_caller_does(void **state)
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(status_of(rig).sessions_up, 1);
-	assert_string_equal(rig_session_told(rig, 1, "spelling"), rig->spelling);
+	assert_string_equal(rig_session_field(rig, 1, "spelling"), rig->spelling);
 }
 
 /* ---- discovery ---- */
 
-static void credentials_may_be_for_logins_only(void **state)
+static void discovery_without_chap_accepts_portal_credentials(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
-	rig->portals[0].lists_freely = true;
+	rig->portals[0].open_discovery = true;
 	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), &chap, &reply,
 					    NULL),
 			 0);
@@ -473,7 +473,7 @@ static void credentials_may_be_for_logins_only(void **state)
 static void add_portal(struct rig *rig, const char *user)
 {
 	const struct manager_login_options options = as_user(user);
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
@@ -485,7 +485,7 @@ static void add_portal(struct rig *rig, const char *user)
 }
 
 /* Normal logins do the same. */
-static void a_discovery_offers_another_algorithm(void **state)
+static void discovery_retries_with_another_chap_algorithm(void **state)
 {
 	struct rig *rig = *state;
 
@@ -494,19 +494,19 @@ static void a_discovery_offers_another_algorithm(void **state)
 	assert_int_equal(rig->portals[0].strangers, 2);
 }
 
-static void credentials_of_a_portal_change_there(void **state)
+static void new_portal_credentials_apply_to_its_logins(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options stored = { .persistent = true };
 
-	let_in(rig, "before");
+	set_accepted_user(rig, "before");
 	add_portal(rig, "before");
 	log_in(rig, &stored);
-	let_in(rig, "after");
+	set_accepted_user(rig, "after");
 	add_portal(rig, "after");
-	lose_for_a_while(rig);
+	drop_and_reconnect(rig);
 	log_out(rig);
-	let_in(rig, "latest");
+	set_accepted_user(rig, "latest");
 	add_portal(rig, "latest"); /* while no session is logged in */
 	log_in(rig, NULL);
 	assert_int_equal(rig_count_chap(rig), 4);
@@ -532,13 +532,13 @@ static void a_restart_logs_in_again(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 
-static void another_boot_has_persistent_logins_only(void **state)
+static void reboot_restores_only_persistent_logins(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options persistent = { .persistent = true };
 	char text[32];
 	const char *portal = rig_portal_name(rig, 0, text);
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	rig_log_in(rig, NULL);
@@ -564,29 +564,29 @@ static int set_up_kernel(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(options_count_for_sessions_that_are_there),
-		ROW(options_count_for_all_sessions_of_a_portal),
-		ROW(what_is_not_said_of_a_stored_login_stays),
-		ROW(what_is_said_of_a_stored_login_is_stored),
-		ROW(a_session_shows_what_let_it_in),
+		ROW(new_options_apply_to_existing_sessions),
+		ROW(new_options_apply_to_all_sessions_of_a_portal),
+		ROW(omitted_options_keep_their_stored_values),
+		ROW(new_options_of_a_persistent_login_are_stored),
+		ROW(session_reports_the_credentials_it_logged_in_with),
 		ROW(a_secret_may_change_at_the_target_first),
-		ROW(a_secret_may_change_here_first),
-		ROW(a_target_may_refuse_without_a_word),
-		ROW(a_target_that_is_to_prove_itself_is_not_asked_without),
-		ROW(targets_prove_the_secret_that_is_set_for_all),
-		ROW(a_stored_login_outlives_the_secret_that_is_set_for_all),
-		ROW(a_renamed_node_keeps_its_storage),
-		ROW(units_may_be_shown_to_the_old_name_only),
-		cmocka_unit_test_setup_teardown(a_kept_session_goes_back_to_the_old_name, set_up_kernel,
+		ROW(a_secret_may_change_at_the_initiator_first),
+		ROW(closed_connection_falls_back_to_previous_secret),
+		ROW(mutual_chap_does_not_fall_back_to_one_way_chap),
+		ROW(default_target_secret_requires_mutual_chap),
+		ROW(stored_login_works_after_target_secret_is_removed),
+		ROW(renamed_node_falls_back_to_old_name_if_rejected),
+		ROW(renamed_node_falls_back_if_new_name_sees_no_luns),
+		cmocka_unit_test_setup_teardown(kernel_session_falls_back_to_the_old_name, set_up_kernel,
 						tear_down),
-		ROW(a_login_that_a_file_says_stays_the_files),
-		ROW(a_target_hears_its_name_as_it_spells_it),
-		ROW(one_that_is_not_listed_hears_it_as_its_caller_does),
-		ROW(credentials_may_be_for_logins_only),
-		ROW(a_discovery_offers_another_algorithm),
-		ROW(credentials_of_a_portal_change_there),
+		ROW(configured_login_keeps_its_file_after_node_rename),
+		ROW(login_uses_target_name_case_from_discovery),
+		ROW(login_without_discovery_keeps_callers_name_case),
+		ROW(discovery_without_chap_accepts_portal_credentials),
+		ROW(discovery_retries_with_another_chap_algorithm),
+		ROW(new_portal_credentials_apply_to_its_logins),
 		ROW(a_restart_logs_in_again),
-		ROW(another_boot_has_persistent_logins_only),
+		ROW(reboot_restores_only_persistent_logins),
 	};
 
 	return cmocka_run_group_tests_name("manager logins", tests, NULL, NULL);

@@ -21,12 +21,12 @@
 
 /* ---- connection losses ---- */
 
-static bool session_one_is_proven(struct rig *rig)
+static bool session_one_is_drained(struct rig *rig)
 {
 	return rig->sessions[1].proven != 0;
 }
 
-static void a_lost_session_comes_back_on_a_new_nexus(void **state)
+static void lost_session_reconnects_with_new_nexus_number(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t nexus;
@@ -37,19 +37,19 @@ static void a_lost_session_comes_back_on_a_new_nexus(void **state)
 	memcpy(isid, rig->sessions[1].isid, 6);
 	/* No other portal may confirm the drain, even if this one is slow. */
 	for (unsigned int i = 1; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
+		rig->portals[i].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_three); /* the path leaves the table before it is enabled again */
+	rig_run(rig, map_has_three_paths); /* the path leaves the table before it is enabled again */
 	rig_run(rig, has_four_up);
 	assert_true(rig->sessions[1].nexus > nexus);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_int_equal(rig->sessions[1].proven, nexus);
 	assert_int_equal(rig->barriers, 1); /* the login alone does not confirm the drain */
 	assert_memory_equal(rig->sessions[1].isid, isid, 6);
 	assert_int_equal(rig_map_path(rig_map(rig, NULL), 1)->nexus, rig->sessions[1].nexus);
 }
 
-static void count_troubled(void *owner, const struct manager_map_view *view)
+static void count_degraded(void *owner, const struct manager_map_view *view)
 {
 	size_t *count = owner;
 
@@ -58,61 +58,61 @@ static void count_troubled(void *owner, const struct manager_map_view *view)
 	(*count)++;
 }
 
-static size_t troubled(struct rig *rig, size_t max)
+static size_t degraded_maps(struct rig *rig, size_t max)
 {
 	size_t count = 0;
 
-	manager_visit_troubled_maps(rig->manager, max, count_troubled, &count);
+	manager_visit_unhealthy_maps(rig->manager, max, count_degraded, &count);
 	return count;
 }
 
-static void a_map_without_one_of_its_paths_is_troubled(void **state)
+static void map_with_a_failed_path_is_degraded(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
 	rig_run(rig, has_four_up);
-	assert_int_equal(troubled(rig, 8), 0);
+	assert_int_equal(degraded_maps(rig, 8), 0);
 	assert_int_equal(status_of(rig).paths_usable, 4);
-	assert_string_equal(rig_map_told(rig, "stats/failovers"), "0");
-	rig->portals[0].manner = RIG_REFUSES;
+	assert_string_equal(rig_map_field(rig, "stats/failovers"), "0");
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_three);
-	assert_int_equal(troubled(rig, 8), 1);
-	assert_int_equal(troubled(rig, 0), 0);
+	rig_run(rig, map_has_three_paths);
+	assert_int_equal(degraded_maps(rig, 8), 1);
+	assert_int_equal(degraded_maps(rig, 0), 0);
 	assert_int_equal(status_of(rig).paths_usable, 3);
 	assert_int_equal(status_of(rig).maps_no_path, 0);
-	assert_string_equal(rig_map_told(rig, "stats/failovers"), "1");
+	assert_string_equal(rig_map_field(rig, "stats/failovers"), "1");
 }
 
 static bool the_map_queues(struct rig *rig)
 {
-	return strcmp(rig_map_told(rig, "state"), "queueing") == 0;
+	return strcmp(rig_map_field(rig, "state"), "queueing") == 0;
 }
 
 /* File systems survive a delay, but not an I/O error. */
-static void an_outage_is_waited_for(void **state)
+static void map_queues_for_15_minutes_by_default(void **state)
 {
 	struct rig *rig = *state;
 	const uint64_t begun_us = wall_clock_us();
 	uint64_t held_until_us;
 
 	rig_log_in(rig, NULL);
-	assert_string_equal(rig_map_told(rig, "held_until_us"), "");
+	assert_string_equal(rig_map_field(rig, "held_until_us"), "");
 	for (unsigned int i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
+		rig->portals[i].behavior = RIG_REFUSES;
 	for (uint32_t i = 1; i <= 4; i++)
 		rig_lose(rig, i, PLANE_DOWN_RESET);
 	rig_run(rig, the_map_queues);
-	assert_string_equal(rig_map_told(rig, "no_path"), "timeout");
-	assert_string_equal(rig_map_told(rig, "no_path_timeout_ms"), "900000");
+	assert_string_equal(rig_map_field(rig, "no_path"), "timeout");
+	assert_string_equal(rig_map_field(rig, "no_path_timeout_ms"), "900000");
 	assert_int_equal(rig_map(rig, NULL)->no_path_timeout_ms, 15 * 60 * 1000);
-	held_until_us = strtoull(rig_map_told(rig, "held_until_us"), NULL, 10);
+	held_until_us = strtoull(rig_map_field(rig, "held_until_us"), NULL, 10);
 	assert_in_range(held_until_us, begun_us + 900000000, wall_clock_us() + 900000000);
 }
 
 /* A cluster manager stops the users of its disks, and that must not hang. */
-static void a_protected_map_waits_for_seconds(void **state)
+static void map_with_reservations_queues_for_20_seconds(void **state)
 {
 	struct rig *rig = *state;
 
@@ -121,7 +121,7 @@ static void a_protected_map_waits_for_seconds(void **state)
 	assert_int_equal(rig_map(rig, NULL)->no_path_timeout_ms, 20000);
 }
 
-static void what_was_set_counts_for_a_protected_map(void **state)
+static void configured_timeout_applies_with_reservations(void **state)
 {
 	struct rig *rig = *state;
 
@@ -133,7 +133,7 @@ static void what_was_set_counts_for_a_protected_map(void **state)
 
 static void set_no_path(struct rig *rig, const struct manager_map_options *options)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_map_set(rig->manager, rig_map(rig, NULL)->name, options, &reply, NULL),
@@ -142,69 +142,69 @@ static void set_no_path(struct rig *rig, const struct manager_map_options *optio
 	rig_run(rig, NULL);
 }
 
-static void what_was_set_for_a_map_can_be_taken_back(void **state)
+static void no_path_setting_can_be_reset_to_auto(void **state)
 {
 	const enum plane_no_path queue = PLANE_NO_PATH_QUEUE;
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
 	set_no_path(rig, &(struct manager_map_options){ .no_path = &queue });
-	assert_string_equal(rig_map_told(rig, "no_path"), "queue");
+	assert_string_equal(rig_map_field(rig, "no_path"), "queue");
 	set_no_path(rig, &(struct manager_map_options){ .no_path_auto = true });
-	assert_string_equal(rig_map_told(rig, "no_path"), "timeout");
+	assert_string_equal(rig_map_field(rig, "no_path"), "timeout");
 	assert_int_equal(rig_map(rig, NULL)->no_path_timeout_ms, 15 * 60 * 1000);
 }
 
-static void another_portal_tells_for_a_dead_one(void **state)
+static void dead_portal_is_drained_through_another_portal(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t nexus;
 
 	rig_log_in(rig, NULL);
 	nexus = rig->sessions[1].nexus;
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_int_equal(rig->sessions[1].proven, nexus);
 	/* the login alone does not confirm the drain */
 	assert_int_equal(rig->portals[1].ordered, 1);
 	assert_int_equal(rig->sessions[1].nexus, 0);
 	assert_memory_equal(rig->portals[1].last_isid, rig->sessions[1].isid, 6);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_four_up);
 }
 
 static uint64_t until_us;
 
-static bool time_is_over(struct rig *rig)
+static bool deadline_passed(struct rig *rig)
 {
 	return now_us(rig) >= until_us;
 }
 
-static void nobody_is_asked_when_nothing_was_lost(void **state)
+static void no_drain_without_unacked_writes(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->nothing_lost = true;
+	rig->no_unacked_writes = true;
 	rig_log_in(rig, NULL);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	until_us = now_us(rig) + 200000;
-	rig_run(rig, time_is_over);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig_run(rig, deadline_passed);
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_four_up);
 	rig_run(rig, NULL);
 	assert_int_equal(rig->sessions[1].proven, 0);
 	assert_int_equal(rig->portals[1].ordered + rig->barriers, 0);
 }
 
-static void set_all_portals(struct rig *rig, enum rig_manner manner)
+static void set_all_portals(struct rig *rig, enum rig_portal_behavior behavior)
 {
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = manner;
+		rig->portals[i].behavior = behavior;
 }
 
-static void time_counts_while_nobody_answers(void **state)
+static void drain_times_out_if_all_portals_are_down(void **state)
 {
 	struct rig *rig = *state;
 	uint64_t lost_us;
@@ -214,7 +214,7 @@ static void time_counts_while_nobody_answers(void **state)
 	set_all_portals(rig, RIG_REFUSES);
 	lost_us = now_us(rig);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_elapsed_ms(rig, lost_us, 500);
 }
 
@@ -234,7 +234,7 @@ static void execute_until(struct plane *plane, struct plane_command *command)
 	rig_plane.execute(plane, command);
 }
 
-static void who_answers_at_the_last_moment_is_asked(void **state)
+static void probe_finishing_at_timeout_still_drains(void **state)
 {
 	struct rig *rig = *state;
 
@@ -243,23 +243,23 @@ static void who_answers_at_the_last_moment_is_asked(void **state)
 	set_all_portals(rig, RIG_REFUSES);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	until_us = now_us(rig) + 1700000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	until_us += 400000;
 	rig->ops.execute = execute_until;
-	rig->portals[0].manner = RIG_ANSWERS;
-	rig_run(rig, session_one_is_proven);
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
+	rig_run(rig, session_one_is_drained);
 	assert_int_equal(drain_timeouts(rig, "session"), 0);
 	assert_int_equal(rig->barriers, 1);
 }
 
 /* Another login, to an unresponsive portal, occupies the only login slot. */
-static void who_waits_for_its_turn_to_ask_loses_no_time(void **state)
+static void drain_does_not_time_out_waiting_for_login_slot(void **state)
 {
 	static const char other[] = "iqn.2026-01.org.example:other";
 	struct rig *rig = *state;
 	char name[32];
 	const char *const portals[] = { rig_portal_name(rig, 3, name) };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	rig_log_in(rig, NULL);
@@ -267,98 +267,98 @@ static void who_waits_for_its_turn_to_ask_loses_no_time(void **state)
 	rig->config->session.login_timeout_ms = 2500;
 	rig->config->session.login_concurrency = 1;
 	manager_reconfigure(rig->manager, rig->config);
-	rig->portals[3].manner = RIG_SWALLOWS;
+	rig->portals[3].behavior = RIG_PORTAL_UNRESPONSIVE;
 	assert_int_equal(manager_target_add(rig->manager, other, portals, 1, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_login(rig->manager, other, NULL, 0, NULL, &reply, NULL), 0);
 	rig_run(rig, NULL);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_true(answer.done);
 	assert_int_equal(drain_timeouts(rig, "session"), 0);
 }
 
-static void a_slow_answer_is_waited_for(void **state)
+static void drain_waits_for_slow_login_response(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.reinstate_timeout_ms = 200;
 	rig_log_in(rig, NULL);
-	set_all_portals(rig, RIG_SWALLOWS);
+	set_all_portals(rig, RIG_PORTAL_UNRESPONSIVE);
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
 		rig_lose(rig, id, PLANE_DOWN_RESET);
 	until_us = now_us(rig) + 1000000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_int_equal(rig->sessions[1].proven, 0);
-	set_all_portals(rig, RIG_ANSWERS);
-	rig_run(rig, session_one_is_proven);
+	set_all_portals(rig, RIG_PORTAL_ACCEPTS);
+	rig_run(rig, session_one_is_drained);
 }
 
 /*
  * A controller reports "service unavailable" both during a takeover and when it is permanently
  * broken.
  */
-static void a_target_that_fails_is_waited_for_but_not_for_ever(void **state)
+static void target_error_extends_drain_up_to_the_hold_limit(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.reinstate_timeout_ms = 200;
-	rig->ops.holds_lost_ms = 2000;
+	rig->ops.holds_unacked_ms = 2000;
 	rig_log_in(rig, NULL);
 	set_all_portals(rig, RIG_FAILS);
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
 		rig_lose(rig, id, PLANE_DOWN_RESET);
 	until_us = now_us(rig) + 1000000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_int_equal(rig->sessions[1].proven, 0);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_true(drain_timeouts(rig, "session") > 0);
 }
 
-static void a_unit_that_never_answers_is_given_up(void **state)
+static void drain_of_stuck_lun_ends_at_the_hold_limit(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.reinstate_timeout_ms = 200;
-	rig->ops.holds_lost_ms = 2000;
+	rig->ops.holds_unacked_ms = 2000;
 	rig_log_in(rig, NULL);
 	rig->units[0].stuck = true;
 	until_us = now_us(rig) + 1999000;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_proven);
-	assert_true(time_is_over(rig));
+	rig_run(rig, session_one_is_drained);
+	assert_true(deadline_passed(rig));
 	assert_int_equal(drain_timeouts(rig, "session"), 1);
 	assert_int_equal(status_of(rig).write_drain_timeouts, 1);
 	rig_run(rig, has_four_up);
 }
 
-static bool a_barrier_was_refused(struct rig *rig)
+static bool drain_read_was_refused(struct rig *rig)
 {
 	return rig->barriers > 0 && !rig->sessions[1].barrier;
 }
 
 /* During the takeover, the LUN accepts I/O through the other controller. */
-static void a_takeover_is_waited_for(void **state)
+static void drain_waits_for_alua_transition(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.reinstate_timeout_ms = 200;
 	rig_log_in(rig, NULL);
 	for (unsigned int i = 1; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
-	rig->takes_over = true;
+		rig->portals[i].behavior = RIG_REFUSES;
+	rig->alua_transitioning = true;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, a_barrier_was_refused);
+	rig_run(rig, drain_read_was_refused);
 	until_us = now_us(rig) + 1000000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_int_equal(rig->sessions[1].proven, 0);
-	rig->takes_over = false;
-	rig_run(rig, session_one_is_proven);
+	rig->alua_transitioning = false;
+	rig_run(rig, session_one_is_drained);
 }
 
 /* An administrator disables a bad path, and its connection then fails with writes in flight. */
-static void a_path_out_of_use_tells_of_its_writes(void **state)
+static void manually_failed_path_is_still_drained(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t path_id;
@@ -367,54 +367,54 @@ static void a_path_out_of_use_tells_of_its_writes(void **state)
 	rig_log_in(rig, NULL);
 	path_id = rig_map_path(rig_map(rig, NULL), 1)->path_id;
 	for (unsigned int i = 1; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
+		rig->portals[i].behavior = RIG_REFUSES;
 	assert_int_equal(manager_path_fail(rig->manager, path_id, false, NULL), 0);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_int_equal(rig->barriers, 1);
 	rig_run(rig, NULL);
-	assert_true(has_three(rig));
+	assert_true(map_has_three_paths(rig));
 }
 
-static bool somebody_was_asked(struct rig *rig)
+static bool other_portal_got_drain_read(struct rig *rig)
 {
 	return rig->portals[1].ordered + rig->portals[2].ordered + rig->portals[3].ordered > 0;
 }
 
 /* The session must reconnect, because it may have paths to other LUNs, too. */
-static void a_stuck_unit_keeps_no_session_out(void **state)
+static void stuck_drain_does_not_block_reconnect(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.reinstate_timeout_ms = 200;
 	rig_log_in(rig, NULL);
 	rig->units[0].stuck = true;
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, somebody_was_asked);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig_run(rig, other_portal_got_drain_read);
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_four_up);
 	assert_int_equal(rig->sessions[1].proven, 0);
 }
 
-static void after_seconds_a_portal_is_asked_often(void **state)
+static void short_outage_is_retried_several_times_a_second(void **state)
 {
 	struct rig *rig = *state;
 	unsigned int before;
 
 	rig->config->session.reconnect_max_ms = 5000;
 	rig_log_in(rig, NULL);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	until_us = now_us(rig) + 2000000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	before = rig->portals[0].refusals;
 	until_us += 2000000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_in_range(rig->portals[0].refusals - before, 8, 30);
 }
 
-static bool second_portal_had_two(struct rig *rig)
+static bool second_portal_has_two_logins(struct rig *rig)
 {
 	return rig->portals[1].logins >= 2;
 }
@@ -435,19 +435,19 @@ static enum manager_session_state session_one_state(struct rig *rig)
 	return state;
 }
 
-static void log_out_one(struct rig *rig, bool force, struct rig_answer *answer)
+static void log_out_one(struct rig *rig, bool force, struct rig_command_result *answer)
 {
-	const struct manager_which which = { .has_session = true, .session_id = 1 };
+	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
 	const struct manager_reply reply = rig_reply(answer);
 
 	assert_int_equal(manager_logout(rig->manager, &which, force, &reply, NULL), 0);
 }
 
 /* The map may be sending newer data to the LUN over the other paths. */
-static void a_logout_that_cuts_off_writes_asks_whether_they_are_over(void **state)
+static void logout_with_writes_in_flight_drains_them(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	uint32_t nexus;
 	uint8_t isid[6];
 
@@ -466,10 +466,10 @@ static void a_logout_that_cuts_off_writes_asks_whether_they_are_over(void **stat
 	assert_int_equal(status_of(rig).sessions, 3);
 }
 
-static void a_lost_session_that_is_logged_out_still_asks_unless_forced(void **state)
+static void logout_of_lost_session_waits_for_drain_unless_forced(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer first, second;
+	struct rig_command_result first, second;
 
 	rig->config->session.reinstate_timeout_ms = 60000;
 	rig_log_in(rig, NULL);
@@ -477,7 +477,7 @@ static void a_lost_session_that_is_logged_out_still_asks_unless_forced(void **st
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	log_out_one(rig, false, &first);
 	until_us = now_us(rig) + 500000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_false(first.done);
 	assert_int_equal(session_one_state(rig), MANAGER_SESSION_LOGGING_OUT);
 	log_out_one(rig, true, &second);
@@ -488,11 +488,11 @@ static void a_lost_session_that_is_logged_out_still_asks_unless_forced(void **st
 }
 
 /* A new ISID would create and store a second session to the same portal. */
-static void a_session_that_still_asks_is_the_one_that_logs_in_again(void **state)
+static void login_reuses_session_that_is_still_draining(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
 	struct rig *rig = *state;
-	struct rig_answer out, in;
+	struct rig_command_result out, in;
 	struct manager_reply reply;
 
 	rig->config->session.reinstate_timeout_ms = 60000;
@@ -501,7 +501,7 @@ static void a_session_that_still_asks_is_the_one_that_logs_in_again(void **state
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	log_out_one(rig, false, &out);
 	until_us = now_us(rig) + 100000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_false(out.done);
 	reply = rig_reply(&in);
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL), 0);
@@ -518,19 +518,19 @@ static void a_session_that_still_asks_is_the_one_that_logs_in_again(void **state
  * The other portals have left the session's portal group. A login there is another I_T nexus and
  * does not terminate the old commands.
  */
-static void a_portal_that_changed_its_group_proves_nothing(void **state)
+static void portal_that_changed_group_confirms_no_drain(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	for (size_t i = 1; i < RIG_PORTALS; i++)
 		rig->portals[i].tag = 2;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, second_portal_had_two);
+	rig_run(rig, second_portal_has_two_logins);
 	rig_run(rig, NULL);
 	assert_int_equal(rig->sessions[1].proven, 0);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_four_up);
 }
 
@@ -538,18 +538,18 @@ static void a_portal_that_changed_its_group_proves_nothing(void **state)
  * The second login in the new group only reinstates the first one, which did not terminate the
  * commands of the lost session either.
  */
-static void another_group_never_tells(void **state)
+static void repeated_login_in_other_group_confirms_no_drain(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.reinstate_timeout_ms = 60000;
 	rig_log_in(rig, NULL);
 	for (unsigned int i = 1; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
+		rig->portals[i].behavior = RIG_REFUSES;
 	rig->portals[0].tag = 2;
 	for (unsigned int i = 0; i < 2; i++) {
 		rig_lose(rig, 1, PLANE_DOWN_RESET);
-		rig_run(rig, has_three);
+		rig_run(rig, map_has_three_paths);
 		rig_run(rig, has_four_up);
 	}
 	rig_run(rig, NULL);
@@ -557,18 +557,18 @@ static void another_group_never_tells(void **state)
 	assert_int_equal(rig->sessions[1].proven, 0);
 }
 
-static void another_portal_tells_for_a_silent_one(void **state)
+static void unresponsive_portal_is_drained_through_another(void **state)
 {
 	struct rig *rig = *state;
 	uint32_t nexus;
 
 	rig_log_in(rig, NULL);
 	nexus = rig->sessions[1].nexus;
-	rig->portals[0].manner = RIG_SWALLOWS;
+	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, session_one_is_proven);
+	rig_run(rig, session_one_is_drained);
 	assert_int_equal(rig->sessions[1].proven, nexus);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_four_up);
 }
 
@@ -582,11 +582,11 @@ static void count_replaced(void *owner, const struct manager_event *event)
 	*(unsigned int *)owner += event->name && strcmp(event->name, "unit-replaced") == 0;
 }
 
-static void a_replaced_unit_never_joins_the_map(void **state)
+static void replaced_lun_never_joins_the_old_map(void **state)
 {
 	struct rig *rig = *state;
 	struct manager_subscription *subscription;
-	unsigned int told = 0;
+	unsigned int replaced_events = 0;
 	struct rig_map *old;
 	struct rig_map *new;
 	uint32_t old_id;
@@ -595,7 +595,7 @@ static void a_replaced_unit_never_joins_the_map(void **state)
 	old_id = rig_map(rig, NULL)->id;
 	rig->units[0].naa = 9;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_three);
+	rig_run(rig, map_has_three_paths);
 	rig_run(rig, second_map_is_published);
 	old = &rig->maps[0];
 	new = &rig->maps[1];
@@ -604,13 +604,13 @@ static void a_replaced_unit_never_joins_the_map(void **state)
 	assert_null(rig_map_path(old, 1));
 	assert_non_null(rig_map_path(new, 1));
 	assert_int_equal(new->path_count, 1);
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_replaced, &told, &subscription, NULL),
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_replaced, &replaced_events, &subscription, NULL),
 			 0);
 	manager_unsubscribe(subscription);
-	assert_int_equal(told, 1);
+	assert_int_equal(replaced_events, 1);
 }
 
-static void a_target_asks_for_logout(void **state)
+static void async_logout_request_causes_logout_and_relogin(void **state)
 {
 	struct rig *rig = *state;
 	const struct plane_async async = { .event = 1, .parameter3 = 3 };
@@ -631,7 +631,7 @@ static bool session_one_waits(struct rig *rig)
 	return session_one_state(rig) == MANAGER_SESSION_WAITING;
 }
 
-static void a_logout_response_tells_when_to_come_back(void **state)
+static void time2wait_in_logout_response_delays_relogin(void **state)
 {
 	struct rig *rig = *state;
 	const struct plane_async async = { .event = 1, .parameter3 = 3 };
@@ -643,12 +643,12 @@ static void a_logout_response_tells_when_to_come_back(void **state)
 	rig_run(rig, has_four_up);
 }
 
-static unsigned long session_one_pause_ms(struct rig *rig)
+static unsigned long session_one_retry_ms(struct rig *rig)
 {
-	return strtoul(rig_session_told(rig, 1, "retry_in_ms"), NULL, 10);
+	return strtoul(rig_session_field(rig, 1, "retry_in_ms"), NULL, 10);
 }
 
-static void no_message_keeps_a_session_away_for_hours(void **state)
+static void time2wait_in_async_message_is_capped(void **state)
 {
 	struct rig *rig = *state;
 	const struct plane_async drop = { .event = 3, .parameter2 = UINT16_MAX };
@@ -656,10 +656,10 @@ static void no_message_keeps_a_session_away_for_hours(void **state)
 	rig_log_in(rig, NULL);
 	rig->events->session_async(rig->manager, 1, rig->sessions[1].nexus, &drop);
 	rig_lose(rig, 1, PLANE_DOWN_TARGET);
-	assert_in_range(session_one_pause_ms(rig), 50000, 60000);
+	assert_in_range(session_one_retry_ms(rig), 50000, 60000);
 }
 
-static void nor_does_a_logout_response(void **state)
+static void time2wait_in_logout_response_is_capped(void **state)
 {
 	struct rig *rig = *state;
 	const struct plane_async leave = { .event = 1, .parameter3 = 3 };
@@ -668,14 +668,14 @@ static void nor_does_a_logout_response(void **state)
 	rig->sessions[1].time2wait_s = UINT16_MAX;
 	rig->events->session_async(rig->manager, 1, rig->sessions[1].nexus, &leave);
 	rig_run(rig, session_one_waits);
-	assert_in_range(session_one_pause_ms(rig), 50000, 60000);
+	assert_in_range(session_one_retry_ms(rig), 50000, 60000);
 }
 
 /*
  * The first three reconnects are immediate and later ones are delayed. This avoids a login storm
  * against a target that accepts a login and then drops the connection.
  */
-static void a_session_that_dies_young_is_paced(void **state)
+static void flapping_session_backs_off(void **state)
 {
 	struct rig *rig = *state;
 
@@ -698,7 +698,7 @@ static bool session_one_is_up(struct rig *rig)
 	return session_one_state(rig) == MANAGER_SESSION_UP;
 }
 
-static void a_session_that_io_waits_for_is_soon_back(void **state)
+static void last_session_of_a_map_has_short_backoff(void **state)
 {
 	struct rig *rig = *state;
 
@@ -706,12 +706,12 @@ static void a_session_that_io_waits_for_is_soon_back(void **state)
 	rig->config->session.reconnect_max_ms = 60000;
 	rig_log_in(rig, NULL);
 	for (uint32_t session = 2; session <= 4; session++) {
-		rig->portals[session - 1].manner = RIG_REFUSES;
+		rig->portals[session - 1].behavior = RIG_REFUSES;
 		rig_lose(rig, session, PLANE_DOWN_RESET);
 	}
 	for (unsigned int i = 0; i < 5; i++) {
 		rig_lose(rig, 1, PLANE_DOWN_RESET);
-		assert_in_range(session_one_pause_ms(rig), 0, 700);
+		assert_in_range(session_one_retry_ms(rig), 0, 700);
 		rig_run(rig, session_one_is_up);
 	}
 }
@@ -722,7 +722,7 @@ static bool all_are_up(struct rig *rig)
 	return status_of(rig).sessions_up == 4;
 }
 
-static void another_host_with_our_name_is_suspected_once(void **state)
+static void suspected_duplicate_initiator_is_reported_once(void **state)
 {
 	struct rig *rig = *state;
 
@@ -735,7 +735,7 @@ static void another_host_with_our_name_is_suspected_once(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_INITIATOR_NAME_CONFLICT), 1);
 }
 
-static void time2wait_that_was_asked_for_is_waited(void **state)
+static void configured_time2wait_delays_relogin(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .values = LOGIN_ONE(TIME2WAIT, 1) };
@@ -746,7 +746,7 @@ static void time2wait_that_was_asked_for_is_waited(void **state)
 	rig_run(rig, has_four_up);
 }
 
-static void a_dropping_target_tells_when_to_come_back(void **state)
+static void time2wait_in_async_message_delays_relogin(void **state)
 {
 	struct rig *rig = *state;
 	const struct plane_async async = { .event = 3, .parameter2 = 1 };
@@ -787,13 +787,13 @@ static bool portal_has_refused(struct rig *rig)
 }
 
 /* The name resolver may be waiting for a disk that depends on this session. */
-static void a_named_portal_needs_no_name_server_to_come_back(void **state)
+static void named_portal_reconnects_while_resolver_hangs(void **state)
 {
 	static struct stuck stuck = { .job = { .run = run_stuck, .done = on_stuck } };
 	struct rig *rig = *state;
 	char name[32];
 	const char *portals[] = { name };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	snprintf(name, sizeof(name), "localhost:%u", rig->portals[0].port);
@@ -810,27 +810,27 @@ static void a_named_portal_needs_no_name_server_to_come_back(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, one_is_up);
 	/* After a failed attempt, the next one tries a name lookup, which hangs. */
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig->portals[0].refusals = 0;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, portal_has_refused);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, one_is_up);
 	assert_false(stuck.done);
 	sem_post(&stuck.end);
 }
 
-static void a_rescan_ends_with_its_connection(void **state)
+static void connection_loss_fails_a_running_rescan(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .has_session = true, .session_id = 1 };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig_log_in(rig, NULL);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_rescan(rig->manager, &which, &reply, NULL), 0);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, -ENOTCONN);
@@ -838,7 +838,7 @@ static void a_rescan_ends_with_its_connection(void **state)
 }
 
 /* Simulate a full disk: storing an ISID fails until the chap_memory table has a row. */
-static void an_isid_that_was_not_kept_is_written_again(void **state)
+static void failed_isid_write_is_retried_before_login(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options persistent = { .persistent = true };
@@ -846,7 +846,7 @@ static void an_isid_that_was_not_kept_is_written_again(void **state)
 		.kind = STORE_PUT_CHAP_MEMORY,
 		.chap_memory = { .target_name = "iqn.2026-01.org.example:room" },
 	};
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
@@ -873,12 +873,12 @@ static void an_isid_that_was_not_kept_is_written_again(void **state)
 static void a_known_isid_is_not_written_again(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .all = true };
+	const struct manager_session_selector which = { .all = true };
 	const struct store_change full = {
 		.kind = STORE_PUT_CHAP_MEMORY,
 		.chap_memory = { .target_name = "iqn.2026-01.org.example:full" },
 	};
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig_restart_changed(rig, "CREATE TRIGGER full BEFORE INSERT ON isids "
@@ -902,11 +902,11 @@ static bool has_four_sessions_up(struct rig *rig)
 
 static bool session_one_is_back(struct rig *rig)
 {
-	return session_one_is_proven(rig) && has_four_sessions_up(rig);
+	return session_one_is_drained(rig) && has_four_sessions_up(rig);
 }
 
 /* A slow disk takes equally long for the resent write on any path. */
-static void silence_that_follows_the_writes_is_waited_out(void **state)
+static void timeout_after_resent_writes_doubles_path_timeout(void **state)
 {
 	struct rig *rig = *state;
 
@@ -915,72 +915,72 @@ static void silence_that_follows_the_writes_is_waited_out(void **state)
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
 	rig_run(rig, session_one_is_back);
 	until_us = now_us(rig) + 1500000;
-	rig_run(rig, time_is_over);
+	rig_run(rig, deadline_passed);
 	assert_int_equal(rig->sessions[3].path_timeout_ms, 2000);
 	rig_lose(rig, 2, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, has_three);
+	rig_run(rig, map_has_three_paths);
 	assert_int_equal(rig->sessions[3].path_timeout_ms, 4000);
 	rig_run(rig, has_four_sessions_up);
 	assert_int_equal(rig->sessions[2].path_timeout_ms, 4000);
-	assert_int_equal(count_events_of(rig, EVENT_PATH_TIMEOUT_EXTENDED), rig->all_lost ? 4 : 1);
+	assert_int_equal(count_events_of(rig, EVENT_PATH_TIMEOUT_EXTENDED), rig->all_luns_unacked ? 4 : 1);
 }
 
 /* The session's timeouts are updated once, not once for each of possibly thousands of maps. */
-static void a_silent_target_costs_one_look_for_each_session(void **state)
+static void path_timeout_is_updated_once_per_session(void **state)
 {
 	struct rig *rig = *state;
 	unsigned int before;
 
 	for (uint64_t lun = 1; lun < 4; lun++)
-		rig->units[lun] = (struct rig_unit){ .present = true, .naa = lun + 1, .blocks = 2048 };
-	rig->all_lost = true;
+		rig->units[lun] = (struct rig_lun){ .present = true, .naa = lun + 1, .blocks = 2048 };
+	rig->all_luns_unacked = true;
 	before = rig->sessions[3].retimes;
-	silence_that_follows_the_writes_is_waited_out(state);
+	timeout_after_resent_writes_doubles_path_timeout(state);
 	assert_int_equal(rig->sessions[3].retimes, before + 1);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(a_lost_session_comes_back_on_a_new_nexus),
-		ROW(a_map_without_one_of_its_paths_is_troubled),
-		ROW(an_outage_is_waited_for),
-		ROW(a_protected_map_waits_for_seconds),
-		ROW(what_was_set_counts_for_a_protected_map),
-		ROW(what_was_set_for_a_map_can_be_taken_back),
-		ROW(another_portal_tells_for_a_dead_one),
-		ROW(nobody_is_asked_when_nothing_was_lost),
-		ROW(time_counts_while_nobody_answers),
-		ROW(who_answers_at_the_last_moment_is_asked),
-		ROW(who_waits_for_its_turn_to_ask_loses_no_time),
-		ROW(a_slow_answer_is_waited_for),
-		ROW(a_target_that_fails_is_waited_for_but_not_for_ever),
-		ROW(a_unit_that_never_answers_is_given_up),
-		ROW(a_takeover_is_waited_for),
-		ROW(a_path_out_of_use_tells_of_its_writes),
-		ROW(a_stuck_unit_keeps_no_session_out),
-		ROW(after_seconds_a_portal_is_asked_often),
-		ROW(a_logout_that_cuts_off_writes_asks_whether_they_are_over),
-		ROW(a_lost_session_that_is_logged_out_still_asks_unless_forced),
-		ROW(a_session_that_still_asks_is_the_one_that_logs_in_again),
-		ROW(a_portal_that_changed_its_group_proves_nothing),
-		ROW(another_group_never_tells),
-		ROW(another_portal_tells_for_a_silent_one),
-		ROW(silence_that_follows_the_writes_is_waited_out),
-		ROW(a_silent_target_costs_one_look_for_each_session),
-		ROW(a_replaced_unit_never_joins_the_map),
-		ROW(a_target_asks_for_logout),
-		ROW(a_logout_response_tells_when_to_come_back),
-		ROW(no_message_keeps_a_session_away_for_hours),
-		ROW(nor_does_a_logout_response),
-		ROW(a_session_that_dies_young_is_paced),
-		ROW(a_session_that_io_waits_for_is_soon_back),
-		ROW(another_host_with_our_name_is_suspected_once),
-		ROW(a_named_portal_needs_no_name_server_to_come_back),
-		ROW(time2wait_that_was_asked_for_is_waited),
-		ROW(a_dropping_target_tells_when_to_come_back),
-		ROW(a_rescan_ends_with_its_connection),
-		ROW(an_isid_that_was_not_kept_is_written_again),
+		ROW(lost_session_reconnects_with_new_nexus_number),
+		ROW(map_with_a_failed_path_is_degraded),
+		ROW(map_queues_for_15_minutes_by_default),
+		ROW(map_with_reservations_queues_for_20_seconds),
+		ROW(configured_timeout_applies_with_reservations),
+		ROW(no_path_setting_can_be_reset_to_auto),
+		ROW(dead_portal_is_drained_through_another_portal),
+		ROW(no_drain_without_unacked_writes),
+		ROW(drain_times_out_if_all_portals_are_down),
+		ROW(probe_finishing_at_timeout_still_drains),
+		ROW(drain_does_not_time_out_waiting_for_login_slot),
+		ROW(drain_waits_for_slow_login_response),
+		ROW(target_error_extends_drain_up_to_the_hold_limit),
+		ROW(drain_of_stuck_lun_ends_at_the_hold_limit),
+		ROW(drain_waits_for_alua_transition),
+		ROW(manually_failed_path_is_still_drained),
+		ROW(stuck_drain_does_not_block_reconnect),
+		ROW(short_outage_is_retried_several_times_a_second),
+		ROW(logout_with_writes_in_flight_drains_them),
+		ROW(logout_of_lost_session_waits_for_drain_unless_forced),
+		ROW(login_reuses_session_that_is_still_draining),
+		ROW(portal_that_changed_group_confirms_no_drain),
+		ROW(repeated_login_in_other_group_confirms_no_drain),
+		ROW(unresponsive_portal_is_drained_through_another),
+		ROW(timeout_after_resent_writes_doubles_path_timeout),
+		ROW(path_timeout_is_updated_once_per_session),
+		ROW(replaced_lun_never_joins_the_old_map),
+		ROW(async_logout_request_causes_logout_and_relogin),
+		ROW(time2wait_in_logout_response_delays_relogin),
+		ROW(time2wait_in_async_message_is_capped),
+		ROW(time2wait_in_logout_response_is_capped),
+		ROW(flapping_session_backs_off),
+		ROW(last_session_of_a_map_has_short_backoff),
+		ROW(suspected_duplicate_initiator_is_reported_once),
+		ROW(named_portal_reconnects_while_resolver_hangs),
+		ROW(configured_time2wait_delays_relogin),
+		ROW(time2wait_in_async_message_delays_relogin),
+		ROW(connection_loss_fails_a_running_rescan),
+		ROW(failed_isid_write_is_retried_before_login),
 		ROW(a_known_isid_is_not_written_again),
 	};
 

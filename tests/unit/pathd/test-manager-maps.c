@@ -20,11 +20,11 @@
 
 /* ---- maps and paths ---- */
 
-static void a_policy_is_live_and_kept(void **state)
+static void policy_change_applies_immediately_and_persists(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	char name[128];
@@ -64,15 +64,15 @@ static void reconfigure(struct rig *rig, const char *text)
 	rig_run(rig, NULL);
 }
 
-static size_t gone_maps(struct rig *rig)
+static size_t absent_maps(struct rig *rig)
 {
 	return rig_count(manager_describe_gone_maps(rig->manager), "");
 }
 
-static void a_map_is_forgotten_once_its_unit_is_gone(void **state)
+static void map_can_be_purged_only_when_its_lun_is_absent(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	char name[128];
@@ -80,19 +80,19 @@ static void a_map_is_forgotten_once_its_unit_is_gone(void **state)
 	rig_log_in(rig, NULL);
 	strcpy(name, rig_map(rig, NULL)->name);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_forget(rig->manager, name, false, &reply, &fault), -EBUSY);
+	assert_int_equal(manager_map_purge(rig->manager, name, false, &reply, &fault), -EBUSY);
 	reboot(rig); /* the login is not persistent */
-	assert_int_equal(gone_maps(rig), 1);
+	assert_int_equal(absent_maps(rig), 1);
 	reply = rig_reply(&answer);
-	assert_int_equal(manager_map_forget(rig->manager, name, false, &reply, &fault), 0);
+	assert_int_equal(manager_map_purge(rig->manager, name, false, &reply, &fault), 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
-	assert_int_equal(gone_maps(rig), 0);
+	assert_int_equal(absent_maps(rig), 0);
 	rig_restart(rig);
-	assert_int_equal(gone_maps(rig), 0);
+	assert_int_equal(absent_maps(rig), 0);
 }
 
-static void store_gone_map(struct rig *rig, enum dsm_reservation_intent intent,
+static void store_absent_map(struct rig *rig, enum dsm_reservation_intent intent,
 			   enum store_fence_state state)
 {
 	const struct store_change map = { .kind = STORE_PUT_MAP,
@@ -113,70 +113,70 @@ static void store_gone_map(struct rig *rig, enum dsm_reservation_intent intent,
 }
 
 /* If the LUN reappeared, pathd would no longer know about its keys and fences. */
-static void keys_and_fences_are_forgotten_by_force_only(void **state)
+static void purging_map_with_keys_or_fences_needs_force(void **state)
 {
-	static const enum dsm_reservation_intent ties[] = {
+	static const enum dsm_reservation_intent blocking_intents[] = {
 		DSM_RESERVATION_IN,   DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
-		DSM_RESERVATION_TWIN, DSM_RESERVATION_LOST,
+		DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_LOST,
 	};
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 
-	for (size_t i = 0; i < ARRAY_SIZE(ties); i++) {
-		store_gone_map(rig, ties[i], STORE_FENCE_DONE);
-		assert_int_equal(manager_map_forget(rig->manager, "far", false, &reply, &fault),
+	for (size_t i = 0; i < ARRAY_SIZE(blocking_intents); i++) {
+		store_absent_map(rig, blocking_intents[i], STORE_FENCE_DONE);
+		assert_int_equal(manager_map_purge(rig->manager, "far", false, &reply, &fault),
 				 -EBUSY);
 	}
-	store_gone_map(rig, DSM_RESERVATION_OUT, STORE_FENCE_OPEN);
-	assert_int_equal(manager_map_forget(rig->manager, "far", false, &reply, &fault), -EBUSY);
-	assert_int_equal(manager_map_forget(rig->manager, "far", true, &reply, &fault), 0);
-	assert_int_equal(gone_maps(rig), 0); /* a LUN that reappears now is treated as new */
+	store_absent_map(rig, DSM_RESERVATION_OUT, STORE_FENCE_PENDING);
+	assert_int_equal(manager_map_purge(rig->manager, "far", false, &reply, &fault), -EBUSY);
+	assert_int_equal(manager_map_purge(rig->manager, "far", true, &reply, &fault), 0);
+	assert_int_equal(absent_maps(rig), 0); /* a LUN that reappears now is treated as new */
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	rig_restart(rig);
-	assert_int_equal(gone_maps(rig), 0);
+	assert_int_equal(absent_maps(rig), 0);
 }
 
-static void a_map_that_stays_on_disk_is_not_forgotten(void **state)
+static void map_record_remains_if_database_delete_fails(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 
-	store_gone_map(rig, DSM_RESERVATION_OUT, STORE_FENCE_DONE);
+	store_absent_map(rig, DSM_RESERVATION_OUT, STORE_FENCE_DONE);
 	rig_restart_changed(rig, "CREATE TRIGGER broken BEFORE DELETE ON maps "
 				 "BEGIN SELECT RAISE(ABORT, 'broken'); END");
-	assert_int_equal(manager_map_forget(rig->manager, "far", false, &reply, &fault), 0);
+	assert_int_equal(manager_map_purge(rig->manager, "far", false, &reply, &fault), 0);
 	rig_wait(rig, &answer);
 	assert_true(answer.code < 0);
-	assert_int_equal(gone_maps(rig), 1);
+	assert_int_equal(absent_maps(rig), 1);
 	reply = rig_reply(&answer); /* the record can still be found */
-	assert_int_equal(manager_map_forget(rig->manager, "far", false, &reply, &fault), 0);
+	assert_int_equal(manager_map_purge(rig->manager, "far", false, &reply, &fault), 0);
 	rig_wait(rig, &answer);
 }
 
 /* The precedence is: the map's own setting, [device] section, [map] section, built-in default. */
-static void the_most_special_policy_counts(void **state)
+static void most_specific_policy_takes_precedence(void **state)
 {
 	static const char general[] = "[map]\npolicy = least-blocks\n";
 	static const char special[] = "[map]\npolicy = least-blocks\n"
 				      "[device \"EXAMPLE/RIG*\"]\npolicy = failover\n";
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
 	rig_log_in(rig, NULL);
-	assert_string_equal(rig_map_told(rig, "policy_source"), "built_in");
+	assert_string_equal(rig_map_field(rig, "policy_source"), "built_in");
 	reconfigure(rig, general);
 	assert_string_equal(rig_map(rig, NULL)->policy, "least-blocks");
-	assert_string_equal(rig_map_told(rig, "policy_source"), "default");
+	assert_string_equal(rig_map_field(rig, "policy_source"), "default");
 	reconfigure(rig, special);
 	assert_string_equal(rig_map(rig, NULL)->policy, "failover");
-	assert_string_equal(rig_map_told(rig, "policy_source"), "hardware");
+	assert_string_equal(rig_map_field(rig, "policy_source"), "hardware");
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_policy_set(rig->manager, rig_map(rig, NULL)->name,
 					    "least-queue-depth", NULL, 0, &reply, &fault),
@@ -186,7 +186,7 @@ static void the_most_special_policy_counts(void **state)
 	reconfigure(rig, general);
 	reconfigure(rig, special);
 	assert_string_equal(rig_map(rig, NULL)->policy, "least-queue-depth");
-	assert_string_equal(rig_map_told(rig, "policy_source"), "map");
+	assert_string_equal(rig_map_field(rig, "policy_source"), "map");
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_policy_reset(rig->manager, rig_map(rig, NULL)->name, &reply,
 					      &fault),
@@ -196,11 +196,11 @@ static void the_most_special_policy_counts(void **state)
 	assert_string_equal(rig_map(rig, NULL)->policy, "failover");
 }
 
-static void settings_of_paths_choose_no_policy(void **state)
+static void path_settings_do_not_override_the_policy(void **state)
 {
 	struct rig *rig = *state;
 	struct policy_path_setting settings[4];
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	const struct rig_map *map;
@@ -218,7 +218,7 @@ static void settings_of_paths_choose_no_policy(void **state)
 	rig_wait(rig, &answer);
 	rig_run(rig, NULL);
 	assert_int_equal(map->paths[0].weight, 7);
-	assert_string_equal(rig_map_told(rig, "policy_source"), "default");
+	assert_string_equal(rig_map_field(rig, "policy_source"), "default");
 }
 
 static bool has_read_each_path(struct rig *rig)
@@ -242,16 +242,16 @@ static void a_path_is_tested_with_a_read(void **state)
 	reconfigure(rig,
 		    "[map]\nverify-interval = 20\nverify-with = read\nmarginal-failures = 0\n");
 	rig_run(rig, has_read_each_path);
-	assert_true(has_four(rig));
+	assert_true(has_four_live_paths(rig));
 	/* A medium error in the first block is not a path failure. */
 	rig->reads = 0;
 	rig->reads_fail = true;
 	rig_run(rig, has_read_each_path);
-	assert_true(has_four(rig));
+	assert_true(has_four_live_paths(rig));
 	rig->reads_hang = true;
 	rig_run(rig, uses_no_path);
 	rig->reads_hang = false;
-	rig_run(rig, has_four);
+	rig_run(rig, has_four_live_paths);
 }
 
 static void weights_follow_the_portal_over_a_restart(void **state)
@@ -259,7 +259,7 @@ static void weights_follow_the_portal_over_a_restart(void **state)
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true };
 	struct policy_path_setting settings[4];
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	struct rig_map *map;
@@ -293,9 +293,9 @@ static void fail_and_reinstate_a_path(void **state)
 	path_id = rig_map(rig, NULL)->paths[0].path_id;
 	assert_int_equal(manager_path_fail(rig->manager, 999, false, &fault), -ENOENT);
 	assert_int_equal(manager_path_fail(rig->manager, path_id, false, &fault), 0);
-	rig_run(rig, has_three);
+	rig_run(rig, map_has_three_paths);
 	assert_int_equal(manager_path_reinstate(rig->manager, path_id, &fault), 0);
-	rig_run(rig, has_four);
+	rig_run(rig, has_four_live_paths);
 }
 
 static void the_last_path_of_a_used_map_is_not_failed(void **state)
@@ -319,11 +319,11 @@ static bool has_grown(struct rig *rig)
 	return rig_map(rig, NULL)->blocks == 8192;
 }
 
-static void a_unit_that_grew_is_served_bigger(void **state)
+static void rescan_resizes_map_of_grown_lun(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .all = true };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .all = true };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig_log_in(rig, NULL);
@@ -336,11 +336,11 @@ static void a_unit_that_grew_is_served_bigger(void **state)
 }
 
 /* Volumes are attached concurrently, and each iscsiadm call rescans all sessions. */
-static void two_may_look_for_units_at_once(void **state)
+static void concurrent_rescans_both_succeed(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .all = true };
-	struct rig_answer first, second;
+	const struct manager_session_selector which = { .all = true };
+	struct rig_command_result first, second;
 	const struct manager_reply replies[] = { rig_reply(&first), rig_reply(&second) };
 
 	rig_log_in(rig, NULL);
@@ -355,28 +355,28 @@ static void two_may_look_for_units_at_once(void **state)
 }
 
 /* Report that an I/O on this session's path got a CHECK CONDITION with this sense data. */
-static void meet_sense(struct rig *rig, uint32_t session_id, uint8_t key, uint8_t asc, uint8_t ascq)
+static void report_sense(struct rig *rig, uint32_t session_id, uint8_t key, uint8_t asc, uint8_t ascq)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
 	const struct plane_path *path = rig_map_path(map, session_id);
 
-	rig->events->path_verdict(rig->manager, map->id, path->path_id, path->nexus,
+	rig->events->path_io_result(rig->manager, map->id, path->path_id, path->nexus,
 				  dsm_classify_sense(key, asc, ascq));
 }
 
-static void meet(struct rig *rig, uint32_t session_id, uint8_t asc, uint8_t ascq)
+static void report_unit_attention(struct rig *rig, uint32_t session_id, uint8_t asc, uint8_t ascq)
 {
-	meet_sense(rig, session_id, SCSI_KEY_UNIT_ATTENTION, asc, ascq);
+	report_sense(rig, session_id, SCSI_KEY_UNIT_ATTENTION, asc, ascq);
 }
 
-static void an_attention_about_capacity_resizes(void **state)
+static void capacity_unit_attention_resizes_the_map(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
 	rig->units[0].blocks = 8192;
 	for (uint32_t id = 1; id <= 4; id++)
-		meet(rig, id, 0x2a, 0x09);
+		report_unit_attention(rig, id, 0x2a, 0x09);
 	rig_run(rig, has_grown);
 	assert_int_equal(rig_map(rig, NULL)->path_count, 4);
 }
@@ -386,23 +386,23 @@ static bool has_two_maps(struct rig *rig)
 	return status_of(rig).maps == 2 && status_of(rig).maps_ok >= 1;
 }
 
-static void an_attention_about_luns_finds_new_ones(void **state)
+static void luns_changed_unit_attention_finds_new_luns(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
-	meet(rig, 2, 0x3f, 0x0e);
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
+	report_unit_attention(rig, 2, 0x3f, 0x0e);
 	rig_run(rig, has_two_maps);
 }
 
-static void a_target_that_tells_nothing_is_asked_for_new_units(void **state)
+static void periodic_scan_finds_new_luns(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->session.scan_interval_ms = 100;
 	rig_log_in(rig, NULL);
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_run(rig, has_two_maps);
 }
 
@@ -411,7 +411,7 @@ static bool has_no_map(struct rig *rig)
 	return status_of(rig).maps == 0 && status_of(rig).paths == 0;
 }
 
-static void the_last_unit_goes_although_its_number_is_listed(void **state)
+static void empty_lun_0_is_removed_although_still_listed(void **state)
 {
 	struct rig *rig = *state;
 
@@ -421,57 +421,57 @@ static void the_last_unit_goes_although_its_number_is_listed(void **state)
 	rig->units[0].present = false;
 	rig_run(rig, has_no_map);
 	rig->units[0].present = true;
-	rig_run(rig, has_four);
+	rig_run(rig, has_four_live_paths);
 }
 
 /*
  * REPORT LUNS is repeated with a larger buffer, and LUNs beyond the first response are not treated
  * as removed.
  */
-static void a_list_of_many_units_is_read_to_its_end(void **state)
+static void long_lun_list_is_read_completely(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->empty_luns = 600;
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	assert_true(has_two_maps(rig));
 	assert_int_equal(status_of(rig).paths, 8);
 }
 
-static size_t sessions_that_left_out(struct rig *rig)
+static size_t sessions_with_skipped_luns(struct rig *rig)
 {
 	size_t count = 0;
 
 	for (uint32_t id = 1; id <= RIG_PORTALS; id++)
-		count += *rig_session_told(rig, id, "left_out") != '\0';
+		count += *rig_session_field(rig, id, "left_out") != '\0';
 	return count;
 }
 
-static bool nothing_is_left_out(struct rig *rig)
+static bool no_lun_is_skipped(struct rig *rig)
 {
-	return has_two_maps(rig) && sessions_that_left_out(rig) == 0;
+	return has_two_maps(rig) && sessions_with_skipped_luns(rig) == 0;
 }
 
 /*
  * Skipped LUNs are reported once, however often the target lists them, and are detected when they
  * become disks.
  */
-static void what_is_no_disk_is_left_out(void **state)
+static void non_disk_luns_are_skipped(void **state)
 {
 	struct rig *rig = *state;
 	unsigned int commands;
 
 	rig->config->session.scan_interval_ms = 50;
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096,
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096,
 					   .product = "Universal Xport " };
-	rig->units[2] = (struct rig_unit){ .present = true, .naa = 3, .blocks = 4096,
+	rig->units[2] = (struct rig_lun){ .present = true, .naa = 3, .blocks = 4096,
 					   .device_type = 0x0d };
 	rig_log_in(rig, NULL);
 	assert_int_equal(status_of(rig).maps, 1);
 	assert_int_equal(status_of(rig).paths, 4);
-	assert_int_equal(sessions_that_left_out(rig), 4);
-	assert_string_equal(rig_session_told(rig, 1, "left_out"),
+	assert_int_equal(sessions_with_skipped_luns(rig), 4);
+	assert_string_equal(rig_session_field(rig, 1, "left_out"),
 			    "LUN 1: EXAMPLE Universal Xport, for managing the array; LUN 2: enclosure");
 	commands = rig->commands;
 	while (rig->commands < commands + 50) /* several scans */
@@ -479,7 +479,7 @@ static void what_is_no_disk_is_left_out(void **state)
 	assert_int_equal(count_events_of(rig, EVENT_LUN_UNSUPPORTED), 8);
 	rig->units[1].present = false;
 	rig->units[2].device_type = 0;
-	rig_run(rig, nothing_is_left_out);
+	rig_run(rig, no_lun_is_skipped);
 }
 
 static size_t paths_in_group(struct rig *rig, uint32_t group)
@@ -492,14 +492,14 @@ static size_t paths_in_group(struct rig *rig, uint32_t group)
 	return count;
 }
 
-static bool second_half_leads(struct rig *rig)
+static bool last_two_are_preferred(struct rig *rig)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
 
 	return rig_map_path(map, 3)->group == 0 && rig_map_path(map, 1)->group > 0;
 }
 
-static void port_groups_make_groups_of_paths(void **state)
+static void alua_states_determine_path_groups(void **state)
 {
 	struct rig *rig = *state;
 	struct fault fault = { 0 };
@@ -518,23 +518,23 @@ static void port_groups_make_groups_of_paths(void **state)
 	rig->alua_states[2] = DSM_ALUA_NON_OPTIMIZED;
 	rig->alua_states[3] = DSM_ALUA_OPTIMIZED;
 	rig->alua_states[4] = DSM_ALUA_OPTIMIZED;
-	meet(rig, 1, 0x2a, 0x06); /* reported on one path, applies to all */
-	rig_run(rig, second_half_leads);
+	report_unit_attention(rig, 1, 0x2a, 0x06); /* reported on one path, applies to all */
+	rig_run(rig, last_two_are_preferred);
 	assert_int_equal(paths_in_group(rig, 0), 2);
 }
 
-static bool a_map_is_in_order(struct rig *rig)
+static bool map_is_ok(struct rig *rig)
 {
 	return status_of(rig).maps_ok == 1;
 }
 
-static bool no_map_is_in_order(struct rig *rig)
+static bool no_map_is_ok(struct rig *rig)
 {
 	return status_of(rig).maps_ok == 0;
 }
 
 /* On many arrays, half of the ports handle no I/O until the other half fails. */
-static void a_map_with_standby_ports_is_in_order(void **state)
+static void map_with_standby_ports_is_ok(void **state)
 {
 	struct rig *rig = *state;
 
@@ -542,35 +542,35 @@ static void a_map_with_standby_ports_is_in_order(void **state)
 	rig->alua_states[3] = DSM_ALUA_STANDBY;
 	rig->alua_states[4] = DSM_ALUA_STANDBY;
 	rig_log_in(rig, NULL);
-	rig_run(rig, a_map_is_in_order);
+	rig_run(rig, map_is_ok);
 	rig->alua_states[4] = DSM_ALUA_UNAVAILABLE;
-	meet(rig, 1, 0x2a, 0x06);
-	rig_run(rig, no_map_is_in_order);
+	report_unit_attention(rig, 1, 0x2a, 0x06);
+	rig_run(rig, no_map_is_ok);
 }
 
-static bool carries(struct rig *rig, uint32_t first, uint32_t second)
+static bool has_only_paths(struct rig *rig, uint32_t first, uint32_t second)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
 
 	return map->path_count == 2 && rig_map_path(map, first) && rig_map_path(map, second);
 }
 
-static bool a_map_is_in_order_again(struct rig *rig)
+static bool map_is_ok_after_read(struct rig *rig)
 {
-	return rig->reads > 0 && a_map_is_in_order(rig);
+	return rig->reads > 0 && map_is_ok(rig);
 }
 
-static bool first_two_carry(struct rig *rig)
+static bool first_two_are_active(struct rig *rig)
 {
-	return carries(rig, 1, 2);
+	return has_only_paths(rig, 1, 2);
 }
 
-static bool last_two_carry(struct rig *rig)
+static bool last_two_are_active(struct rig *rig)
 {
-	return carries(rig, 3, 4);
+	return has_only_paths(rig, 3, 4);
 }
 
-static void own(struct rig *rig, uint32_t first, uint32_t second)
+static void set_owning_sessions(struct rig *rig, uint32_t first, uint32_t second)
 {
 	rig->foreign = ~(1U << first | 1U << second);
 }
@@ -579,48 +579,48 @@ static void own(struct rig *rig, uint32_t first, uint32_t second)
  * On an array without port groups, only one controller accepts reads and writes, and the owner can
  * change.
  */
-static void paths_of_a_controller_that_does_not_own_the_unit_stand_by(void **state)
+static void paths_to_non_owning_controller_are_standby(void **state)
 {
 	struct rig *rig = *state;
 
 	reconfigure(rig, "[map]\nverify-interval = 20\n");
 	rig_log_in(rig, NULL);
-	own(rig, 3, 4);
-	meet_sense(rig, 1, 5, 0x94, 1);
-	meet_sense(rig, 2, 5, 0x94, 1);
-	rig_run(rig, last_two_carry);
-	assert_true(a_map_is_in_order(rig));
+	set_owning_sessions(rig, 3, 4);
+	report_sense(rig, 1, 5, 0x94, 1);
+	report_sense(rig, 2, 5, 0x94, 1);
+	rig_run(rig, last_two_are_active);
+	assert_true(map_is_ok(rig));
 	rig->reads = 0;
 	rig_run(rig, has_read_each_path); /* only a successful read shows ownership */
-	assert_true(last_two_carry(rig));
-	own(rig, 1, 2);
-	meet_sense(rig, 3, 5, 0x94, 1);
-	meet_sense(rig, 4, 5, 0x94, 1);
-	rig_run(rig, first_two_carry);
+	assert_true(last_two_are_active(rig));
+	set_owning_sessions(rig, 1, 2);
+	report_sense(rig, 3, 5, 0x94, 1);
+	report_sense(rig, 4, 5, 0x94, 1);
+	rig_run(rig, first_two_are_active);
 }
 
 static void find_disowned(void *owner, const struct manager_map_view *view)
 {
-	*(size_t *)owner = view->disowned_count;
+	*(size_t *)owner = view->non_owner_count;
 }
 
 static bool all_are_refused(struct rig *rig)
 {
 	size_t disowned = 0;
 
-	manager_visit_troubled_maps(rig->manager, 1, find_disowned, &disowned);
+	manager_visit_unhealthy_maps(rig->manager, 1, find_disowned, &disowned);
 	return disowned == 4 && status_of(rig).maps_no_path == 1;
 }
 
 /* The owning controller has failed, and the array moves the LUN only on request. */
-static void a_unit_that_no_controller_serves_is_told(void **state)
+static void lun_without_owning_controller_is_reported(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
 	rig->foreign = ~0U;
 	for (uint32_t id = 1; id <= 4; id++)
-		meet_sense(rig, id, 5, 0x94, 1);
+		report_sense(rig, id, 5, 0x94, 1);
 	rig_run(rig, all_are_refused);
 	assert_int_equal(events_about(rig, "map", "do not own the unit"), 1);
 }
@@ -629,59 +629,59 @@ static void a_unit_that_no_controller_serves_is_told(void **state)
  * If the data plane reports no cause for a path failure, a test read determines it, so that the
  * path does not flap.
  */
-static void a_path_that_failed_for_no_known_reason_is_read(void **state)
+static void path_failure_without_cause_triggers_test_read(void **state)
 {
 	struct rig *rig = *state;
 	const struct dsm_outcome outcome = { .command = DSM_COMMAND_READ,
 					     .transport = DSM_TRANSPORT_PATH_FAILED };
 
 	rig_log_in(rig, NULL);
-	own(rig, 3, 4);
+	set_owning_sessions(rig, 3, 4);
 	for (uint32_t id = 1; id <= 2; id++) {
 		const struct rig_map *map = rig_map(rig, NULL);
 		const struct plane_path *path = rig_map_path(map, id);
 
-		rig->events->path_verdict(rig->manager, map->id, path->path_id, path->nexus,
+		rig->events->path_io_result(rig->manager, map->id, path->path_id, path->nexus,
 					  dsm_classify(&outcome));
 	}
-	rig_run(rig, a_map_is_in_order_again);
-	assert_true(last_two_carry(rig));
+	rig_run(rig, map_is_ok_after_read);
+	assert_true(last_two_are_active(rig));
 }
 
 static void join_reasons(void *owner, const struct manager_refusal_view *view)
 {
-	char *told = owner;
+	char *reported = owner;
 
-	snprintf(told + strlen(told), 500 - strlen(told), "%s: %s\n", view->object, view->reason);
+	snprintf(reported + strlen(reported), 500 - strlen(reported), "%s: %s\n", view->object, view->reason);
 }
 
 /* Thousands of writes on every path may return the same sense data. */
-static void what_a_unit_complains_of_is_told_once(void **state)
+static void each_lun_alert_is_reported_once(void **state)
 {
 	struct rig *rig = *state;
-	char told[500] = "";
+	char reported[500] = "";
 
 	rig_log_in(rig, NULL);
 	for (uint32_t i = 0; i < 8; i++) {
-		meet_sense(rig, i % 4 + 1, 7, 0x27, 0x07);
-		meet_sense(rig, i % 4 + 1, 3, 0x11, 0x00);
+		report_sense(rig, i % 4 + 1, 7, 0x27, 0x07);
+		report_sense(rig, i % 4 + 1, 3, 0x11, 0x00);
 	}
-	assert_int_equal(count_events_of(rig, EVENT_UNIT_FULL), 1);
-	assert_int_equal(count_events_of(rig, EVENT_UNIT_MEDIUM), 1);
-	manager_visit_refusals(rig->manager, 9, join_reasons, told);
-	assert_string_equal(told, "map mpath0: its unit has no space left, so writes fail\n"
+	assert_int_equal(count_events_of(rig, EVENT_LUN_OUT_OF_SPACE), 1);
+	assert_int_equal(count_events_of(rig, EVENT_LUN_MEDIUM_ERROR), 1);
+	manager_visit_refusals(rig->manager, 9, join_reasons, reported);
+	assert_string_equal(reported, "map mpath0: its unit has no space left, so writes fail\n"
 				  "map mpath0: its unit has blocks that cannot be read or written\n");
 	assert_int_equal(live_paths(rig), 4);
 }
 
-static void a_unit_that_went_is_taken_out(void **state)
+static void rescan_removes_map_of_unmapped_lun(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .all = true };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .all = true };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	rig->units[1].present = false;
 	reply = rig_reply(&answer);
@@ -692,10 +692,10 @@ static void a_unit_that_went_is_taken_out(void **state)
 	assert_int_equal(status_of(rig).paths, 4);
 }
 
-static void names_are_checked_and_kept(void **state)
+static void map_names_are_validated_and_applied(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	uint32_t map_id;
@@ -723,12 +723,12 @@ static void names_are_checked_and_kept(void **state)
 }
 
 /* Both commands would start from the same settings, and the second write would undo the first. */
-static void a_map_is_changed_by_one_at_a_time(void **state)
+static void concurrent_map_change_fails_with_ealready(void **state)
 {
 	struct rig *rig = *state;
 	const enum policy_failback manual = POLICY_FAILBACK_MANUAL;
 	const struct manager_map_options options = { .failback = &manual };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 	char name[128];
@@ -746,23 +746,23 @@ static void a_map_is_changed_by_one_at_a_time(void **state)
 	assert_string_equal(rig_map(rig, NULL)->name, "vol0");
 }
 
-static int has_no_memory(struct plane *plane, const struct plane_map_config *config,
+static int publish_fails_enomem(struct plane *plane, const struct plane_map_config *config,
 			 struct fault *fault)
 {
 	return fault_set(fault, -ENOMEM, "no memory for map %s", config->name);
 }
 
-static void a_new_name_comes_with_the_next_change_at_last(void **state)
+static void unpublished_rename_is_applied_with_next_change(void **state)
 {
 	struct rig *rig = *state;
 	const enum policy_failback manual = POLICY_FAILBACK_MANUAL;
 	const struct manager_map_options options = { .failback = &manual };
 	const struct plane_ops ops = rig->ops;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	rig_log_in(rig, NULL);
-	rig->ops.map_publish = has_no_memory;
+	rig->ops.map_publish = publish_fails_enomem;
 	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "vol0", &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
@@ -778,40 +778,40 @@ static void a_new_name_comes_with_the_next_change_at_last(void **state)
 /* A job that blocks the state database's thread while the mutex is locked. */
 struct busy_store {
 	struct pool_job job;
-	pthread_mutex_t gate;
+	pthread_mutex_t mutex;
 };
 
-static void run_at_gate(struct pool_job *job)
+static void wait_for_mutex(struct pool_job *job)
 {
 	struct busy_store *busy = container_of(job, struct busy_store, job);
 
-	pthread_mutex_lock(&busy->gate);
-	pthread_mutex_unlock(&busy->gate);
+	pthread_mutex_lock(&busy->mutex);
+	pthread_mutex_unlock(&busy->mutex);
 }
 
-static void nothing_follows(struct pool_job *job)
+static void on_job_done(struct pool_job *job)
 {
 }
 
-static void a_map_that_ends_while_it_is_renamed_comes_back_with_its_new_name(void **state)
+static void map_removed_during_rename_returns_with_new_name(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which all = { .all = true };
+	const struct manager_session_selector all = { .all = true };
 	struct busy_store busy = {
-		.job = { .run = run_at_gate, .done = nothing_follows, .lane = POOL_LANE_STORE },
-		.gate = PTHREAD_MUTEX_INITIALIZER,
+		.job = { .run = wait_for_mutex, .done = on_job_done, .lane = POOL_QUEUE_STORE },
+		.mutex = PTHREAD_MUTEX_INITIALIZER,
 	};
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	rig_log_in(rig, NULL);
-	pthread_mutex_lock(&busy.gate);
+	pthread_mutex_lock(&busy.mutex);
 	pool_submit(rig->pool, &busy.job);
 	assert_int_equal(manager_map_rename(rig->manager, rig_map(rig, NULL)->name, "vol0", &reply, NULL),
 			 0);
 	assert_int_equal(manager_logout(rig->manager, &all, true, NULL, NULL), 0);
 	rig_run(rig, has_no_map);
-	pthread_mutex_unlock(&busy.gate);
+	pthread_mutex_unlock(&busy.mutex);
 	rig_wait(rig, &answer);
 	assert_int_equal(answer.code, 0);
 	reply = rig_reply(&answer);
@@ -829,55 +829,55 @@ static void ignore_map(void *owner, const struct manager_map_view *view)
 }
 
 /* The data plane may have to query the kernel for each of thousands of objects. */
-static void counters_are_read_when_they_are_wanted(void **state)
+static void counters_are_read_only_on_request(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, has_three);
+	rig_run(rig, map_has_three_paths);
 	rig->stats_read = 0;
-	manager_visit_troubled_maps(rig->manager, 1, ignore_map, NULL);
+	manager_visit_unhealthy_maps(rig->manager, 1, ignore_map, NULL);
 	manager_visit_sessions(rig->manager, ignore_session, NULL);
 	assert_int_equal(rig->stats_read, 0);
-	assert_string_equal(rig_map_told(rig, "stats/clients"), "0");
-	assert_string_equal(rig_session_told(rig, 2, "stats/inflight"), "0");
+	assert_string_equal(rig_map_field(rig, "stats/clients"), "0");
+	assert_string_equal(rig_session_field(rig, 2, "stats/inflight"), "0");
 	assert_int_equal(rig->stats_read, 2);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(a_policy_is_live_and_kept),
-		ROW(a_map_is_forgotten_once_its_unit_is_gone),
-		ROW(keys_and_fences_are_forgotten_by_force_only),
-		ROW(a_map_that_stays_on_disk_is_not_forgotten),
-		ROW(the_most_special_policy_counts),
-		ROW(settings_of_paths_choose_no_policy),
+		ROW(policy_change_applies_immediately_and_persists),
+		ROW(map_can_be_purged_only_when_its_lun_is_absent),
+		ROW(purging_map_with_keys_or_fences_needs_force),
+		ROW(map_record_remains_if_database_delete_fails),
+		ROW(most_specific_policy_takes_precedence),
+		ROW(path_settings_do_not_override_the_policy),
 		ROW(a_path_is_tested_with_a_read),
 		ROW(weights_follow_the_portal_over_a_restart),
 		ROW(fail_and_reinstate_a_path),
 		ROW(the_last_path_of_a_used_map_is_not_failed),
-		ROW(a_unit_that_grew_is_served_bigger),
-		ROW(two_may_look_for_units_at_once),
-		ROW(an_attention_about_capacity_resizes),
-		ROW(an_attention_about_luns_finds_new_ones),
-		ROW(a_target_that_tells_nothing_is_asked_for_new_units),
-		ROW(the_last_unit_goes_although_its_number_is_listed),
-		ROW(a_list_of_many_units_is_read_to_its_end),
-		ROW(what_is_no_disk_is_left_out),
-		ROW(port_groups_make_groups_of_paths),
-		ROW(a_map_with_standby_ports_is_in_order),
-		ROW(paths_of_a_controller_that_does_not_own_the_unit_stand_by),
-		ROW(a_unit_that_no_controller_serves_is_told),
-		ROW(a_path_that_failed_for_no_known_reason_is_read),
-		ROW(what_a_unit_complains_of_is_told_once),
-		ROW(a_unit_that_went_is_taken_out),
-		ROW(names_are_checked_and_kept),
-		ROW(a_map_is_changed_by_one_at_a_time),
-		ROW(a_new_name_comes_with_the_next_change_at_last),
-		ROW(a_map_that_ends_while_it_is_renamed_comes_back_with_its_new_name),
-		ROW(counters_are_read_when_they_are_wanted),
+		ROW(rescan_resizes_map_of_grown_lun),
+		ROW(concurrent_rescans_both_succeed),
+		ROW(capacity_unit_attention_resizes_the_map),
+		ROW(luns_changed_unit_attention_finds_new_luns),
+		ROW(periodic_scan_finds_new_luns),
+		ROW(empty_lun_0_is_removed_although_still_listed),
+		ROW(long_lun_list_is_read_completely),
+		ROW(non_disk_luns_are_skipped),
+		ROW(alua_states_determine_path_groups),
+		ROW(map_with_standby_ports_is_ok),
+		ROW(paths_to_non_owning_controller_are_standby),
+		ROW(lun_without_owning_controller_is_reported),
+		ROW(path_failure_without_cause_triggers_test_read),
+		ROW(each_lun_alert_is_reported_once),
+		ROW(rescan_removes_map_of_unmapped_lun),
+		ROW(map_names_are_validated_and_applied),
+		ROW(concurrent_map_change_fails_with_ealready),
+		ROW(unpublished_rename_is_applied_with_next_change),
+		ROW(map_removed_during_rename_returns_with_new_name),
+		ROW(counters_are_read_only_on_request),
 	};
 
 	return cmocka_run_group_tests_name("manager maps", tests, NULL, NULL);

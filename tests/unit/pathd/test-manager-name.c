@@ -38,7 +38,7 @@ static void start_first(struct rig *rig)
 	rig_restart_changed(rig, "UPDATE node SET name = ''");
 }
 
-static void a_host_keeps_the_name_it_has(void **state)
+static void open_iscsi_name_is_imported_on_first_start_only(void **state)
 {
 	struct rig *rig = *state;
 
@@ -51,7 +51,7 @@ static void a_host_keeps_the_name_it_has(void **state)
 	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:host");
 }
 
-static void a_name_is_made_once(void **state)
+static void name_is_generated_once(void **state)
 {
 	struct rig *rig = *state;
 	char first[ISCSI_NAME_SIZE];
@@ -77,7 +77,7 @@ static void an_unusable_name_is_replaced(void **state)
  * Targets may know the host by a name in a file that only root can read. A read error is therefore
  * worth a warning, unlike a missing file.
  */
-static void no_name_is_not_one_that_cannot_be_read(void **state)
+static void missing_and_unreadable_name_files_differ(void **state)
 {
 	char name[ISCSI_NAME_SIZE];
 	struct fault fault = { 0 };
@@ -86,7 +86,7 @@ static void no_name_is_not_one_that_cannot_be_read(void **state)
 	assert_int_equal(host_name_read("/dev/null/none", name, &fault), -ENOTDIR);
 }
 
-static void a_name_that_targets_know_stays(void **state)
+static void name_of_stored_isids_overrides_open_iscsi_name(void **state)
 {
 	struct rig *rig = *state;
 
@@ -99,12 +99,12 @@ static void a_name_that_targets_know_stays(void **state)
 
 /* ---- per-login initiator names ---- */
 
-#define OWN "iqn.2026-01.org.example:pool"
+#define LOGIN_INITIATOR "iqn.2026-01.org.example:pool"
 
 static int log_in_as(struct rig *rig, const char *initiator)
 {
 	const struct manager_login_options options = { .initiator = initiator };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 	const int code = manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, &fault);
@@ -114,56 +114,56 @@ static int log_in_as(struct rig *rig, const char *initiator)
 	return code;
 }
 
-static void a_login_keeps_a_name_of_its_own(void **state)
+static void per_login_name_survives_reconnect_and_reboot(void **state)
 {
 	const struct manager_login_options own = { .initiator = "iqn.2026-01.org.example:Pool",
 						   .persistent = true };
 	struct rig *rig = *state;
 
 	rig_log_in(rig, &own);
-	assert_string_equal(rig_session_told(rig, 1, "initiator"), OWN);
+	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_told(rig, 1, "initiator"), OWN);
+	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
 	reboot(rig);
 	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_told(rig, 1, "initiator"), OWN);
-	assert_string_equal(rig_session_told(rig, 1, "own_initiator"), OWN);
-	assert_string_equal(rig_told(manager_describe_persistents(rig->manager), "/0/own_initiator"),
-			    OWN);
+	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
+	assert_string_equal(rig_session_field(rig, 1, "own_initiator"), LOGIN_INITIATOR);
+	assert_string_equal(rig_json_field(manager_describe_persistents(rig->manager), "/0/own_initiator"),
+			    LOGIN_INITIATOR);
 }
 
-static void no_session_is_taken_for_that_of_another_name(void **state)
+static void login_with_other_name_than_its_session_is_refused(void **state)
 {
 	struct rig *rig = *state;
 
-	rig_log_in(rig, &(struct manager_login_options){ .initiator = OWN });
-	assert_int_equal(log_in_as(rig, OWN), 0);
+	rig_log_in(rig, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR });
+	assert_int_equal(log_in_as(rig, LOGIN_INITIATOR), 0);
 	assert_int_equal(log_in_as(rig, NULL), 0);
 	assert_int_equal(log_in_as(rig, ""), -EOPNOTSUPP);
-	assert_int_equal(log_in_as(rig, OWN "2"), -EOPNOTSUPP);
+	assert_int_equal(log_in_as(rig, LOGIN_INITIATOR "2"), -EOPNOTSUPP);
 	assert_int_equal(log_in_as(rig, "no name"), -EINVAL);
-	assert_string_equal(rig_session_told(rig, 1, "initiator"), OWN);
+	assert_string_equal(rig_session_field(rig, 1, "initiator"), LOGIN_INITIATOR);
 }
 
-static void what_a_login_says_comes_before_a_stored_name(void **state)
+static void explicit_login_name_overrides_the_stored_one(void **state)
 {
-	const struct manager_which all = { .all = true };
+	const struct manager_session_selector all = { .all = true };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
-	rig_log_in(rig, &(struct manager_login_options){ .initiator = OWN, .persistent = true });
+	rig_log_in(rig, &(struct manager_login_options){ .initiator = LOGIN_INITIATOR, .persistent = true });
 	assert_int_equal(manager_logout(rig->manager, &all, false, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	assert_int_equal(log_in_as(rig, ""), 0);
 	reboot(rig);
 	rig_run(rig, has_four_up);
-	assert_string_equal(rig_session_told(rig, 5, "initiator"), manager_node_name(rig->manager));
+	assert_string_equal(rig_session_field(rig, 5, "initiator"), manager_node_name(rig->manager));
 }
 
 /* Many hosts share a host name such as localhost, but must get different initiator names. */
-static void no_two_names_are_alike(void **state)
+static void generated_names_are_unique(void **state)
 {
 	char names[2][ISCSI_NAME_SIZE];
 	struct fault fault = { 0 };
@@ -180,15 +180,15 @@ static void no_two_names_are_alike(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(a_host_keeps_the_name_it_has),
-		ROW(a_name_is_made_once),
+		ROW(open_iscsi_name_is_imported_on_first_start_only),
+		ROW(name_is_generated_once),
 		ROW(an_unusable_name_is_replaced),
-		ROW(a_name_that_targets_know_stays),
-		ROW(a_login_keeps_a_name_of_its_own),
-		ROW(no_session_is_taken_for_that_of_another_name),
-		ROW(what_a_login_says_comes_before_a_stored_name),
-		cmocka_unit_test(no_name_is_not_one_that_cannot_be_read),
-		cmocka_unit_test(no_two_names_are_alike),
+		ROW(name_of_stored_isids_overrides_open_iscsi_name),
+		ROW(per_login_name_survives_reconnect_and_reboot),
+		ROW(login_with_other_name_than_its_session_is_refused),
+		ROW(explicit_login_name_overrides_the_stored_one),
+		cmocka_unit_test(missing_and_unreadable_name_files_differ),
+		cmocka_unit_test(generated_names_are_unique),
 	};
 
 	return cmocka_run_group_tests_name("manager name", tests, NULL, NULL);

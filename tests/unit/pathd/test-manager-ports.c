@@ -19,7 +19,7 @@
 /* LUN 0 is reachable through both ports. LUN 1 has a single path, like a local disk. */
 static void two_ports(struct rig *rig)
 {
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_port(rig, 11, "2:0:0", LUN(0) | LUN(1));
 	rig_port(rig, 12, "3:0:0", LUN(0));
 }
@@ -35,7 +35,7 @@ static bool is_adopted(struct rig *rig)
 	return rig->kernel.adoption_ends == 1;
 }
 
-static void pairs_become_maps_and_single_disks_do_not(void **state)
+static void only_luns_with_two_paths_get_maps(void **state)
 {
 	struct rig *rig = *state;
 
@@ -58,7 +58,7 @@ static bool has_a_map_of_two(struct rig *rig)
 	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 2;
 }
 
-static void a_single_disk_is_left_in_peace_until_its_second_path_comes(void **state)
+static void single_disk_is_not_checked_until_second_path(void **state)
 {
 	struct rig *rig = rig_new_kernel(one_port);
 	unsigned int commands;
@@ -70,7 +70,7 @@ static void a_single_disk_is_left_in_peace_until_its_second_path_comes(void **st
 	for (unsigned int turn = 0; turn < 20; turn++) /* several check intervals */
 		assert_true(sd_event_run(rig->event, 20000) >= 0);
 	assert_int_equal(rig->commands, commands);
-	rig_tell_port(rig, 12, "3:0:0", LUN(0));
+	rig_hotplug_port(rig, 12, "3:0:0", LUN(0));
 	rig_run(rig, has_a_map_of_two);
 	assert_int_equal(rig_map(rig, NULL)->publications, 1);
 }
@@ -81,21 +81,21 @@ static void same_serial_number(struct rig *rig)
 	rig->units[0].unregistered = true;
 }
 
-static bool tells_same_storage(struct rig *rig, const char *path)
+static bool mentions_same_array_option(struct rig *rig, const char *path)
 {
-	return strstr(rig_told(manager_describe_paths(rig->manager, NULL, -1), path),
+	return strstr(rig_json_field(manager_describe_paths(rig->manager, NULL, -1), path),
 		      "same-storage");
 }
 
-static void two_disks_that_look_the_same_are_no_pair_and_say_so(void **state)
+static void disks_with_non_unique_wwid_get_no_map_and_a_hint(void **state)
 {
 	struct rig *rig = rig_new_kernel(same_serial_number);
 
 	*state = rig;
 	rig_run(rig, is_adopted);
 	assert_int_equal(status_of(rig).maps, 0);
-	assert_true(tells_same_storage(rig, "/0/last_event") ||
-		    tells_same_storage(rig, "/1/last_event"));
+	assert_true(mentions_same_array_option(rig, "/0/last_event") ||
+		    mentions_same_array_option(rig, "/1/last_event"));
 }
 
 static bool has_one_path(struct rig *rig)
@@ -103,7 +103,7 @@ static bool has_one_path(struct rig *rig)
 	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 1;
 }
 
-static void a_unit_that_had_a_map_has_one_again(void **state)
+static void previously_mapped_lun_gets_map_with_one_path(void **state)
 {
 	struct rig *rig = *state;
 	char name[128];
@@ -129,7 +129,7 @@ static void include_scsi_debug(struct rig *rig)
 	rig->config->claim.include_count = 1;
 }
 
-static void who_names_the_transport_gets_single_disks_too(void **state)
+static void included_transport_gets_maps_for_single_disks(void **state)
 {
 	struct rig *rig = rig_new_kernel(include_scsi_debug);
 
@@ -157,12 +157,12 @@ static void excluded_disks_are_left_alone(void **state)
 	assert_int_equal(status_of(rig).paths, 3);
 }
 
-static bool has_five(struct rig *rig)
+static bool has_five_paths(struct rig *rig)
 {
 	return rig_map(rig, NULL) && rig_map(rig, NULL)->path_count == 5;
 }
 
-static void a_disk_joins_the_map_of_its_unit(void **state)
+static void non_iscsi_disk_joins_iscsi_map_of_same_lun(void **state)
 {
 	struct rig *rig = rig_new_kernel(one_port);
 
@@ -170,7 +170,7 @@ static void a_disk_joins_the_map_of_its_unit(void **state)
 	rig_run(rig, is_adopted);
 	assert_int_equal(status_of(rig).maps, 0);
 	rig_log_in(rig, NULL);
-	rig_run(rig, has_five);
+	rig_run(rig, has_five_paths);
 }
 
 /* ---- hotplug of LUNs and ports ---- */
@@ -190,7 +190,7 @@ static bool has_one_session(struct rig *rig)
 	return status_of(rig).sessions == 1;
 }
 
-static void units_follow_the_port(void **state)
+static void paths_follow_lun_changes_of_the_port(void **state)
 {
 	struct rig *rig = *state;
 
@@ -201,22 +201,22 @@ static void units_follow_the_port(void **state)
 	rig->sessions[2].luns = LUN(1);
 	rig->events->nexus_luns(rig->manager, 2);
 	rig_run(rig, has_three_paths);
-	assert_int_equal(rig->kernel.unit_forgets, 0); /* the disk was already removed */
+	assert_int_equal(rig->kernel.lun_deletes, 0); /* the disk was already removed */
 	rig->sessions[2].luns = 0;
 	rig->events->nexus_luns(rig->manager, 2);
 	rig_run(rig, has_one_session);
 	assert_int_equal(rig->sessions[2].forgets, 1);
 	assert_int_equal(status_of(rig).maps, 2); /* both have map records by now */
-	rig_tell_port(rig, 13, "3:0:0", LUN(0) | LUN(1));
+	rig_hotplug_port(rig, 13, "3:0:0", LUN(0) | LUN(1));
 	rig_run(rig, has_two_maps_of_two);
 }
 
-static bool has_a_whole_map(struct rig *rig)
+static bool map_has_both_paths(struct rig *rig)
 {
 	return status_of(rig).maps_ok == 1 && status_of(rig).paths_usable == 2;
 }
 
-static void a_port_that_lost_its_last_unit_comes_back_as_a_new_one(void **state)
+static void port_without_luns_is_removed_and_found_again(void **state)
 {
 	struct rig *rig = *state;
 
@@ -225,8 +225,8 @@ static void a_port_that_lost_its_last_unit_comes_back_as_a_new_one(void **state)
 	rig_lose(rig, 2, PLANE_DOWN_RESET);
 	rig_run(rig, has_one_session);
 	assert_int_equal(rig->sessions[2].forgets, 1);
-	rig_tell_port(rig, 13, "3:0:0", LUN(0));
-	rig_run(rig, has_a_whole_map);
+	rig_hotplug_port(rig, 13, "3:0:0", LUN(0));
+	rig_run(rig, map_has_both_paths);
 	assert_int_equal(status_of(rig).sessions, 2);
 	assert_int_equal(status_of(rig).paths, 3); /* one is the only path to its LUN */
 }
@@ -235,20 +235,20 @@ static void a_port_that_lost_its_last_unit_comes_back_as_a_new_one(void **state)
 
 static void check_port(struct rig *rig, uint32_t session_id, const char *name)
 {
-	assert_string_equal(rig_session_told(rig, session_id, "transport"), "scsi_debug");
-	assert_string_equal(rig_session_told(rig, session_id, "target"), name);
-	assert_string_equal(rig_session_told(rig, session_id, "portal"), "");
-	assert_string_equal(rig_session_told(rig, session_id, "state"), "up");
-	assert_string_equal(rig_session_told(rig, session_id, "logins"), "0");
+	assert_string_equal(rig_session_field(rig, session_id, "transport"), "scsi_debug");
+	assert_string_equal(rig_session_field(rig, session_id, "target"), name);
+	assert_string_equal(rig_session_field(rig, session_id, "portal"), "");
+	assert_string_equal(rig_session_field(rig, session_id, "state"), "up");
+	assert_string_equal(rig_session_field(rig, session_id, "logins"), "0");
 }
 
-static void ports_are_shown_and_refuse_logins_by_name(void **state)
+static void ports_are_listed_but_refuse_login_and_logout(void **state)
 {
-	const struct manager_which by_number = { .has_session = true, .session_id = 1 };
-	const struct manager_which by_name = { .target = "3:0:0" };
-	const struct manager_which all = { .all = true };
+	const struct manager_session_selector by_number = { .has_session = true, .session_id = 1 };
+	const struct manager_session_selector by_name = { .target = "3:0:0" };
+	const struct manager_session_selector all = { .all = true };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 
@@ -276,7 +276,7 @@ static void weights_follow_the_port_over_a_restart(void **state)
 {
 	struct policy_path_setting settings[2];
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 	struct rig_map *map;
@@ -305,10 +305,10 @@ static void weights_follow_the_port_over_a_restart(void **state)
 
 #define MANY 12 /* more than one port probes concurrently */
 
-static void many_units(struct rig *rig)
+static void many_luns(struct rig *rig)
 {
 	for (uint8_t i = 0; i < MANY; i++)
-		rig->units[i] = (struct rig_unit){ .present = true, .naa = i + 1, .blocks = 2048 };
+		rig->units[i] = (struct rig_lun){ .present = true, .naa = i + 1, .blocks = 2048 };
 	rig_port(rig, 11, "2:0:0", LUN(MANY) - 1);
 	rig_port(rig, 12, "3:0:0", LUN(MANY) - 1);
 }
@@ -318,9 +318,9 @@ static bool has_a_map(struct rig *rig)
 	return rig_map(rig, NULL);
 }
 
-static void new_maps_wait_until_all_units_are_known(void **state)
+static void new_maps_wait_until_all_luns_are_probed(void **state)
 {
-	struct rig *rig = rig_new_kernel(many_units);
+	struct rig *rig = rig_new_kernel(many_luns);
 
 	*state = rig;
 	rig_run(rig, is_adopted);
@@ -335,17 +335,17 @@ static void new_maps_wait_until_all_units_are_known(void **state)
 	}
 }
 
-static void a_port_that_hangs(struct rig *rig)
+static void add_hanging_port(struct rig *rig)
 {
-	many_units(rig);
+	many_luns(rig);
 	for (uint8_t i = MANY; i < 2 * MANY; i++)
-		rig->units[i] = (struct rig_unit){ .present = true, .silent = true };
+		rig->units[i] = (struct rig_lun){ .present = true, .silent = true };
 	rig_port(rig, 13, "4:0:0", (LUN(MANY) - 1) << MANY);
 }
 
-static void new_maps_do_not_wait_for_units_that_hang(void **state)
+static void new_maps_do_not_wait_for_hung_luns(void **state)
 {
-	struct rig *rig = rig_new_kernel(a_port_that_hangs);
+	struct rig *rig = rig_new_kernel(add_hanging_port);
 
 	*state = rig;
 	rig_run(rig, has_a_map);
@@ -358,19 +358,19 @@ static void new_maps_do_not_wait_for_units_that_hang(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		PORT_ROW(pairs_become_maps_and_single_disks_do_not),
-		OWN_ROW(a_single_disk_is_left_in_peace_until_its_second_path_comes),
-		OWN_ROW(two_disks_that_look_the_same_are_no_pair_and_say_so),
-		PORT_ROW(a_unit_that_had_a_map_has_one_again),
-		OWN_ROW(who_names_the_transport_gets_single_disks_too),
+		PORT_ROW(only_luns_with_two_paths_get_maps),
+		OWN_ROW(single_disk_is_not_checked_until_second_path),
+		OWN_ROW(disks_with_non_unique_wwid_get_no_map_and_a_hint),
+		PORT_ROW(previously_mapped_lun_gets_map_with_one_path),
+		OWN_ROW(included_transport_gets_maps_for_single_disks),
 		OWN_ROW(excluded_disks_are_left_alone),
-		OWN_ROW(a_disk_joins_the_map_of_its_unit),
-		PORT_ROW(units_follow_the_port),
-		PORT_ROW(a_port_that_lost_its_last_unit_comes_back_as_a_new_one),
-		PORT_ROW(ports_are_shown_and_refuse_logins_by_name),
+		OWN_ROW(non_iscsi_disk_joins_iscsi_map_of_same_lun),
+		PORT_ROW(paths_follow_lun_changes_of_the_port),
+		PORT_ROW(port_without_luns_is_removed_and_found_again),
+		PORT_ROW(ports_are_listed_but_refuse_login_and_logout),
 		PORT_ROW(weights_follow_the_port_over_a_restart),
-		OWN_ROW(new_maps_wait_until_all_units_are_known),
-		OWN_ROW(new_maps_do_not_wait_for_units_that_hang),
+		OWN_ROW(new_maps_wait_until_all_luns_are_probed),
+		OWN_ROW(new_maps_do_not_wait_for_hung_luns),
 	};
 
 	return cmocka_run_group_tests_name("manager ports", tests, NULL, NULL);

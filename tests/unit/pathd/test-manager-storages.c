@@ -14,8 +14,8 @@
 
 static void log_out(struct rig *rig, const char *target)
 {
-	const struct manager_which which = { .target = target };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .target = target };
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_logout(rig->manager, &which, true, &reply, NULL), 0);
@@ -30,7 +30,7 @@ static bool has_none_up(struct rig *rig)
 
 /* ---- WWIDs that are not globally unique ---- */
 
-static void one_target_needs_no_worldwide_identity(void **state)
+static void paths_of_one_target_need_no_globally_unique_wwid(void **state)
 {
 	struct rig *rig = *state;
 
@@ -40,7 +40,7 @@ static void one_target_needs_no_worldwide_identity(void **state)
 	assert_int_equal(refusals_of(rig).count, 0);
 }
 
-static void a_unit_without_identity_stands_in_the_status(void **state)
+static void lun_without_identifier_is_reported_in_status(void **state)
 {
 	struct rig *rig = *state;
 
@@ -53,7 +53,7 @@ static void a_unit_without_identity_stands_in_the_status(void **state)
 }
 
 /* Each map name stays with its target, whichever target logs in first after a restart. */
-static void two_storages_that_count_alike_have_two_maps(void **state)
+static void two_arrays_with_same_local_wwid_get_two_maps(void **state)
 {
 	struct rig *rig = *state;
 	struct refusals refusals;
@@ -78,13 +78,13 @@ static void two_storages_that_count_alike_have_two_maps(void **state)
 	assert_non_null(strstr(refusals.reason, alpha.map));
 	assert_non_null(strstr(refusals.hint, "same-storage"));
 
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_restart(rig);
 	rig_run(rig, has_one_up);
 	rig_run(rig, NULL);
 	assert_string_equal(search(rig, BETA).map, beta.map);
 	assert_int_equal(refusals_of(rig).count, 0);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_two_up);
 	rig_run(rig, NULL);
 	assert_string_equal(search(rig, ALPHA).map, alpha.map);
@@ -94,10 +94,10 @@ static void two_storages_that_count_alike_have_two_maps(void **state)
 	assert_int_equal(refusals_of(rig).count, 0);
 }
 
-static void the_status_knows_a_map_by_its_new_name(void **state)
+static void status_warning_uses_the_new_map_name(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	rig->units[0].unregistered = true;
@@ -109,7 +109,7 @@ static void the_status_knows_a_map_by_its_new_name(void **state)
 }
 
 /* The map was named before the database recorded which target a map belongs to. */
-static void a_map_of_before_keeps_its_name(void **state)
+static void map_without_recorded_target_keeps_its_name(void **state)
 {
 	struct rig *rig = *state;
 	char name[128];
@@ -126,7 +126,7 @@ static void a_map_of_before_keeps_its_name(void **state)
 	assert_string_equal(search(rig, BETA).map, name);
 }
 
-static void targets_that_are_named_together_share_a_map(void **state)
+static void targets_configured_as_one_array_share_a_map(void **state)
 {
 	struct rig *rig = *state;
 
@@ -139,7 +139,7 @@ static void targets_that_are_named_together_share_a_map(void **state)
 	assert_int_equal(refusals_of(rig).count, 0);
 }
 
-static void a_worldwide_identity_joins_targets(void **state)
+static void targets_with_globally_unique_wwid_share_a_map(void **state)
 {
 	struct rig *rig = *state;
 
@@ -166,15 +166,15 @@ static const struct manager_login_options with_chap = {
 
 static void restart_with_one(struct rig *rig, unsigned int portal)
 {
-	rig->portals[1 - portal].manner = RIG_REFUSES;
+	rig->portals[1 - portal].behavior = RIG_REFUSES;
 	rig_restart(rig);
 	rig_run(rig, has_one_up);
 	rig_run(rig, NULL);
-	rig->portals[1 - portal].manner = RIG_ANSWERS;
+	rig->portals[1 - portal].behavior = RIG_PORTAL_ACCEPTS;
 }
 
 /* A target without CHAP is also refused if it is the first to log in after a restart. */
-static void an_impostor_joins_no_targets_with_chap(void **state)
+static void target_without_chap_cannot_join_map_with_chap(void **state)
 {
 	struct rig *rig = *state;
 	struct refusals refusals;
@@ -207,7 +207,7 @@ static void an_impostor_joins_no_targets_with_chap(void **state)
 }
 
 /* pathd cannot know which target is the real one, but all data goes to only one of them. */
-static void an_impostor_that_was_first_is_not_joined(void **state)
+static void target_with_chap_cannot_join_map_without_chap(void **state)
 {
 	struct rig *rig = *state;
 
@@ -223,7 +223,7 @@ static void an_impostor_that_was_first_is_not_joined(void **state)
  * CHAP is enabled, and later disabled, on one controller at a time. A target that drops CHAP is
  * refused while another path of the map still has it.
  */
-static void targets_get_and_lose_chap_together(void **state)
+static void chap_can_be_switched_one_target_at_a_time(void **state)
 {
 	const struct manager_login_options without = { 0 };
 	const struct manager_login_options chap = { .has_auth = true,
@@ -252,7 +252,7 @@ static void targets_get_and_lose_chap_together(void **state)
 }
 
 /* A new controller has CHAP before the old one does. */
-static void a_target_that_gets_chap_lets_others_in(void **state)
+static void refused_chap_target_joins_once_all_use_chap(void **state)
 {
 	const struct manager_login_options without = { 0 };
 	const struct manager_login_options chap = { .has_auth = true,
@@ -270,14 +270,14 @@ static void a_target_that_gets_chap_lets_others_in(void **state)
 }
 
 /* The session has not used CHAP yet, but its next login must. */
-static void a_lost_target_that_is_to_have_chap_counts_so(void **state)
+static void lost_session_configured_for_chap_counts_as_chap(void **state)
 {
 	const struct manager_login_options without = { 0 };
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	log_in(rig, ALPHA, 0, &chap);
@@ -285,7 +285,7 @@ static void a_lost_target_that_is_to_have_chap_counts_so(void **state)
 	log_out(rig, BETA);
 	log_out(rig, ALPHA);
 	log_in(rig, ALPHA, 0, &without);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, rig_map(rig, NULL)->paths[0].session_id, PLANE_DOWN_RESET);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_login(rig->manager, ALPHA, NULL, 0, &chap, &reply, NULL), 0);
@@ -304,7 +304,7 @@ static int set_up_kernel(void **state)
 /*
  * The secret was for one login only. The kernel keeps the session, and the next login has no CHAP.
  */
-static void a_session_that_is_taken_over_may_come_back_without_chap(void **state)
+static void adopted_session_may_reconnect_without_chap(void **state)
 {
 	const struct manager_login_options chap = { .has_auth = true,
 						    .auth = STORE_AUTH_CHAP,
@@ -338,7 +338,7 @@ static bool alpha_has_a_map(struct rig *rig)
  * The kernel has maps of both arrays, possibly in use. Each map must keep its own disk, whichever
  * target is probed first.
  */
-static void maps_keep_their_storage_without_the_database(void **state)
+static void kernel_maps_keep_their_array_after_database_loss(void **state)
 {
 	struct rig *rig = *state;
 	struct search alpha;
@@ -364,7 +364,7 @@ static void maps_keep_their_storage_without_the_database(void **state)
 }
 
 /* The first array no longer responds, so its map gets no new record. */
-static void a_map_keeps_its_number_when_nobody_has_the_first(void **state)
+static void map_keeps_wwid_suffix_if_first_array_is_down(void **state)
 {
 	struct rig *rig = *state;
 	struct search beta;
@@ -384,7 +384,7 @@ static void a_map_keeps_its_number_when_nobody_has_the_first(void **state)
 }
 
 /* On another node that reached BETA first, the WWID without a suffix refers to BETA's LUN. */
-static void of_two_that_look_alike_only_a_number_means_one(void **state)
+static void duplicate_wwid_selects_a_map_only_with_suffix(void **state)
 {
 	struct rig *rig = *state;
 	const struct map_record *alpha;
@@ -396,19 +396,19 @@ static void of_two_that_look_alike_only_a_number_means_one(void **state)
 	log_in(rig, ALPHA, 0, NULL);
 	found = search(rig, ALPHA);
 	alpha = map_record_find(rig->manager, found.identity);
-	assert_true(map_record_is_meant(rig->manager, alpha, found.identity));
+	assert_true(map_record_has_cluster_wwid(rig->manager, alpha, found.identity));
 	snprintf(of_alpha, sizeof(of_alpha), "%s-%08x", found.identity, (uint32_t)hash_text(ALPHA));
 	log_in(rig, BETA, 1, NULL);
 	beta = map_record_find(rig->manager, search(rig, BETA).identity);
-	assert_false(map_record_is_meant(rig->manager, alpha, found.identity));
-	assert_false(map_record_is_meant(rig->manager, beta, found.identity));
-	assert_true(map_record_is_meant(rig->manager, alpha, of_alpha));
-	assert_false(map_record_is_meant(rig->manager, beta, of_alpha));
-	assert_true(map_record_is_meant(rig->manager, beta, beta->stored.wwid));
+	assert_false(map_record_has_cluster_wwid(rig->manager, alpha, found.identity));
+	assert_false(map_record_has_cluster_wwid(rig->manager, beta, found.identity));
+	assert_true(map_record_has_cluster_wwid(rig->manager, alpha, of_alpha));
+	assert_false(map_record_has_cluster_wwid(rig->manager, beta, of_alpha));
+	assert_true(map_record_has_cluster_wwid(rig->manager, beta, beta->stored.wwid));
 }
 
 /* The WWID of a snapshot may be the WWID of its volume followed by a date. */
-static void a_longer_identity_is_another_unit(void **state)
+static void wwid_with_date_suffix_is_a_different_lun(void **state)
 {
 	struct rig *rig = *state;
 
@@ -425,14 +425,14 @@ static void a_longer_identity_is_another_unit(void **state)
 
 static uint64_t later_us;
 
-static bool alpha_is_back_for_a_while(struct rig *rig)
+static bool alpha_was_up_for_a_while(struct rig *rig)
 {
 	if (status_of(rig).sessions_up < 2 || rig->sessions[1].proven == 0)
 		later_us = now_us(rig) + 2500000;
 	return now_us(rig) >= later_us;
 }
 
-static bool alpha_has_more_time(struct rig *rig)
+static bool alpha_has_longer_timeout(struct rig *rig)
 {
 	return rig->sessions[1].path_timeout_ms == 6000;
 }
@@ -441,7 +441,7 @@ static bool alpha_has_more_time(struct rig *rig)
  * One array's disk is slow and gets a longer path timeout. The other array's sessions are
  * unchanged.
  */
-static void silence_is_one_storage_s_own(void **state)
+static void adaptive_timeout_is_per_array(void **state)
 {
 	struct rig *rig = *state;
 
@@ -451,16 +451,16 @@ static void silence_is_one_storage_s_own(void **state)
 	log_in(rig, BETA, 1, NULL);
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
 	rig_run(rig, has_one_up);
-	rig_run(rig, alpha_is_back_for_a_while);
+	rig_run(rig, alpha_was_up_for_a_while);
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
-	rig_run(rig, alpha_has_more_time);
+	rig_run(rig, alpha_has_longer_timeout);
 	assert_int_equal(rig->sessions[2].retimes, 0);
 }
 
 /* Log in to two arrays, mark the map of one as in use, and log out of all sessions. */
-static void log_out_of_all(struct rig *rig, struct rig_answer *answer)
+static void log_out_of_all(struct rig *rig, struct rig_command_result *answer)
 {
-	const struct manager_which all = { .all = true };
+	const struct manager_session_selector all = { .all = true };
 	const struct manager_reply reply = rig_reply(answer);
 
 	rig->units[0].unregistered = true;
@@ -474,10 +474,10 @@ static void log_out_of_all(struct rig *rig, struct rig_answer *answer)
 	rig_run(rig, NULL);
 }
 
-static void a_logout_of_all_leaves_out_who_is_needed(void **state)
+static void logout_all_keeps_session_of_map_in_use(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
 	log_out_of_all(rig, &answer);
 	assert_int_equal(answer.code, -EBUSY);
@@ -488,16 +488,16 @@ static void a_logout_of_all_leaves_out_who_is_needed(void **state)
 }
 
 /* The map was opened at the last moment. */
-static void a_map_that_does_not_end_keeps_its_session_only(void **state)
+static void failed_map_removal_keeps_only_that_maps_session(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->kernel.map_in_use = true;
-	rig->kernel.users_go_after = 3;
-	a_logout_of_all_leaves_out_who_is_needed(state);
+	rig->kernel.users_close_after = 3;
+	logout_all_keeps_session_of_map_in_use(state);
 }
 
-static void leave_two_with_chap(struct rig *rig)
+static void add_iscsid_chap_sessions(struct rig *rig)
 {
 	for (unsigned int i = 0; i < 2; i++) {
 		struct plane_found *found = &rig->kernel.found[i].found;
@@ -519,7 +519,7 @@ static void leave_two_with_chap(struct rig *rig)
 
 static int set_up_iscsid(void **state)
 {
-	*state = rig_new_kernel(leave_two_with_chap);
+	*state = rig_new_kernel(add_iscsid_chap_sessions);
 	return 0;
 }
 
@@ -527,7 +527,7 @@ static int set_up_iscsid(void **state)
  * pathd does not have the secret. The sessions reconnect without CHAP one by one and stay in the
  * map.
  */
-static void what_iscsid_logged_in_to_with_chap_counts_so(void **state)
+static void adopted_iscsid_chap_session_counts_as_chap(void **state)
 {
 	const struct manager_login_options without = { 0 };
 	struct rig *rig = *state;
@@ -548,34 +548,34 @@ static void what_iscsid_logged_in_to_with_chap_counts_so(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(one_target_needs_no_worldwide_identity),
-		ROW(a_unit_without_identity_stands_in_the_status),
-		ROW(two_storages_that_count_alike_have_two_maps),
-		ROW(the_status_knows_a_map_by_its_new_name),
-		ROW(a_map_of_before_keeps_its_name),
-		ROW(targets_that_are_named_together_share_a_map),
-		ROW(a_worldwide_identity_joins_targets),
-		ROW(an_impostor_joins_no_targets_with_chap),
-		ROW(an_impostor_that_was_first_is_not_joined),
-		ROW(targets_get_and_lose_chap_together),
-		ROW(a_target_that_gets_chap_lets_others_in),
-		ROW(a_lost_target_that_is_to_have_chap_counts_so),
+		ROW(paths_of_one_target_need_no_globally_unique_wwid),
+		ROW(lun_without_identifier_is_reported_in_status),
+		ROW(two_arrays_with_same_local_wwid_get_two_maps),
+		ROW(status_warning_uses_the_new_map_name),
+		ROW(map_without_recorded_target_keeps_its_name),
+		ROW(targets_configured_as_one_array_share_a_map),
+		ROW(targets_with_globally_unique_wwid_share_a_map),
+		ROW(target_without_chap_cannot_join_map_with_chap),
+		ROW(target_with_chap_cannot_join_map_without_chap),
+		ROW(chap_can_be_switched_one_target_at_a_time),
+		ROW(refused_chap_target_joins_once_all_use_chap),
+		ROW(lost_session_configured_for_chap_counts_as_chap),
 		cmocka_unit_test_setup_teardown(
-			a_session_that_is_taken_over_may_come_back_without_chap, set_up_kernel,
+			adopted_session_may_reconnect_without_chap, set_up_kernel,
 			tear_down),
-		cmocka_unit_test_setup_teardown(maps_keep_their_storage_without_the_database,
+		cmocka_unit_test_setup_teardown(kernel_maps_keep_their_array_after_database_loss,
 						set_up_kernel, tear_down),
-		cmocka_unit_test_setup_teardown(a_map_keeps_its_number_when_nobody_has_the_first,
+		cmocka_unit_test_setup_teardown(map_keeps_wwid_suffix_if_first_array_is_down,
 						set_up_kernel, tear_down),
-		ROW(of_two_that_look_alike_only_a_number_means_one),
-		ROW(a_longer_identity_is_another_unit),
-		ROW(silence_is_one_storage_s_own),
-		ROW(a_logout_of_all_leaves_out_who_is_needed),
-		cmocka_unit_test_setup_teardown(a_logout_of_all_leaves_out_who_is_needed,
+		ROW(duplicate_wwid_selects_a_map_only_with_suffix),
+		ROW(wwid_with_date_suffix_is_a_different_lun),
+		ROW(adaptive_timeout_is_per_array),
+		ROW(logout_all_keeps_session_of_map_in_use),
+		cmocka_unit_test_setup_teardown(logout_all_keeps_session_of_map_in_use,
 						set_up_kernel, tear_down),
-		cmocka_unit_test_setup_teardown(a_map_that_does_not_end_keeps_its_session_only,
+		cmocka_unit_test_setup_teardown(failed_map_removal_keeps_only_that_maps_session,
 						set_up_kernel, tear_down),
-		cmocka_unit_test_setup_teardown(what_iscsid_logged_in_to_with_chap_counts_so,
+		cmocka_unit_test_setup_teardown(adopted_iscsid_chap_session_counts_as_chap,
 						set_up_iscsid, tear_down),
 	};
 

@@ -30,7 +30,7 @@ static struct rig *log_in_with(void **state, enum dsm_alua_state of_last)
 	return rig;
 }
 
-static bool no_doubt_is_left(struct rig *rig)
+static bool all_paths_revalidated(struct rig *rig)
 {
 	const struct rig_map *map = rig_map(rig, NULL);
 
@@ -44,40 +44,40 @@ static bool no_doubt_is_left(struct rig *rig)
  * The path of an unavailable port group is out of service, so a LUN change revalidates only the
  * other paths.
  */
-static int switch_after_a_doubt(void **state, bool replaced)
+static int switch_after_lun_change(void **state, bool replaced)
 {
 	struct rig *rig = log_in_with(state, DSM_ALUA_UNAVAILABLE);
-	struct rig_answer answer = { 0 };
+	struct rig_command_result answer = { 0 };
 	const struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 	uint32_t path_id = 1 + 2 + 3 + 4;
 
 	for (uint32_t session = 1; session < LAST; session++)
 		path_id -= rig_map_path(rig_map(rig, NULL), session)->path_id;
-	rig->units[RIG_LUNS - 1] = (struct rig_unit){ .naa = 9, .blocks = 4096 };
+	rig->units[RIG_LUNS - 1] = (struct rig_lun){ .naa = 9, .blocks = 4096 };
 	rig->other_unit = replaced ? 1U << LAST : 0;
-	rig_doubt(rig, 1);
-	rig_run(rig, no_doubt_is_left);
+	rig_report_lun_change(rig, 1);
+	rig_run(rig, all_paths_revalidated);
 	assert_int_equal(manager_map_switch(rig->manager, rig_map(rig, NULL)->name, &path_id, &reply, &fault),
 			 0);
 	rig_wait(rig, &answer);
 	return answer.code;
 }
 
-static void no_order_goes_to_a_unit_that_has_got_the_lun(void **state)
+static void switch_is_not_sent_to_a_replaced_lun(void **state)
 {
 	const struct rig *rig = *state;
-	const int code = switch_after_a_doubt(state, true);
+	const int code = switch_after_lun_change(state, true);
 
 	assert_int_equal(rig->switches, 0);
 	assert_int_not_equal(code, 0);
 }
 
-static void an_order_goes_to_a_unit_that_is_still_the_same(void **state)
+static void switch_is_sent_to_an_unchanged_lun(void **state)
 {
 	const struct rig *rig = *state;
 
-	assert_int_equal(switch_after_a_doubt(state, false), 0);
+	assert_int_equal(switch_after_lun_change(state, false), 0);
 	assert_int_equal(rig->switches, 1);
 }
 
@@ -89,7 +89,7 @@ static uint32_t hold_ms(struct rig *rig, const char *config)
 	return rig_map(rig, NULL)->no_path_timeout_ms;
 }
 
-static void io_is_held_for_longer_than_a_switch_is_put_off(void **state)
+static void io_is_queued_longer_than_the_switch_delay(void **state)
 {
 	struct rig *rig = log_in_with(state, DSM_ALUA_STANDBY);
 
@@ -102,9 +102,9 @@ static void io_is_held_for_longer_than_a_switch_is_put_off(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(no_order_goes_to_a_unit_that_has_got_the_lun),
-		ROW(an_order_goes_to_a_unit_that_is_still_the_same),
-		ROW(io_is_held_for_longer_than_a_switch_is_put_off),
+		ROW(switch_is_not_sent_to_a_replaced_lun),
+		ROW(switch_is_sent_to_an_unchanged_lun),
+		ROW(io_is_queued_longer_than_the_switch_delay),
 	};
 
 	return cmocka_run_group_tests_name("manager switch", tests, NULL, NULL);

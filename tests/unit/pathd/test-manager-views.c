@@ -100,7 +100,7 @@ static void check_lists(struct rig *rig, bool seen[ARRAY_SIZE(lists)])
 
 static bool a_login_has_failed(struct rig *rig)
 {
-	return *rig_told(manager_describe_login_failures(rig->manager), "/0/count") != '\0';
+	return *rig_json_field(manager_describe_login_failures(rig->manager), "/0/count") != '\0';
 }
 
 static void objects_have_the_members_of_the_interface(void **state)
@@ -112,7 +112,7 @@ static void objects_have_the_members_of_the_interface(void **state)
 	rig_log_in(rig, &options);
 	check_lists(rig, seen);
 	for (unsigned int i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_DENIES;
+		rig->portals[i].behavior = RIG_DENIES;
 	reboot(rig);
 	rig_run(rig, a_login_has_failed);
 	rig_run(rig, NULL);
@@ -130,15 +130,15 @@ static void failed_logins_are_counted_by_cause(void **state)
 
 	rig_log_in(rig, NULL);
 	assert_false(a_login_has_failed(rig));
-	rig->portals[0].manner = RIG_DENIES;
+	rig->portals[0].behavior = RIG_DENIES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, a_login_has_failed);
-	assert_string_equal(rig_told(manager_describe_login_failures(rig->manager), "/0/cause"),
+	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager), "/0/cause"),
 			    "login-not-allowed");
-	assert_string_equal(rig_told(manager_describe_login_failures(rig->manager), "/1/cause"), "");
+	assert_string_equal(rig_json_field(manager_describe_login_failures(rig->manager), "/1/cause"), "");
 }
 
-static void a_time_has_its_bucket(void **state)
+static void latency_falls_into_the_right_bucket(void **state)
 {
 	static const struct {
 		uint64_t took_ns;
@@ -160,24 +160,24 @@ static bool checks_were_timed(struct rig *rig)
 
 	for (size_t i = 0; i < LATENCY_BUCKETS; i++) {
 		snprintf(member, sizeof(member), "/0/check_latency/counts/%zu", i);
-		count += atoll(rig_told(describe_timed_paths(rig->manager), member));
+		count += atoll(rig_json_field(describe_timed_paths(rig->manager), member));
 	}
 	return count >= 3;
 }
 
 /* The rig's data plane has no I/O statistics. */
-static void checks_are_timed_and_no_latency_is_made_up(void **state)
+static void checks_are_timed_and_unknown_latency_is_omitted(void **state)
 {
 	struct rig *rig = *state;
 
 	rig->config->map.verify_interval_ms = 10;
 	rig_log_in(rig, NULL);
 	rig_run(rig, checks_were_timed);
-	assert_string_equal(rig_told(describe_timed_paths(rig->manager), "/0/io_latency/sum_us"), "");
-	assert_string_equal(rig_told(describe_paths(rig->manager), "/0/check_latency/sum_us"), "");
+	assert_string_equal(rig_json_field(describe_timed_paths(rig->manager), "/0/io_latency/sum_us"), "");
+	assert_string_equal(rig_json_field(describe_paths(rig->manager), "/0/check_latency/sum_us"), "");
 }
 
-static void a_stored_login_tells_what_it_was_given(void **state)
+static void persistent_login_reports_its_options(void **state)
 {
 	const struct manager_login_options options = {
 		.persistent = true,
@@ -206,11 +206,11 @@ static void a_stored_login_tells_what_it_was_given(void **state)
 	rig_log_in(rig, &options);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		assert_string_equal(
-			rig_told(manager_describe_persistents(rig->manager), rows[i].path),
+			rig_json_field(manager_describe_persistents(rig->manager), rows[i].path),
 			rows[i].text);
 }
 
-static void a_session_tells_what_was_agreed_and_who_said_so(void **state)
+static void session_reports_parameters_and_their_source(void **state)
 {
 	const struct manager_login_options options = { .values = LOGIN_ONE(PATH_TIMEOUT, 2500) };
 	struct rig *rig = *state;
@@ -220,29 +220,29 @@ static void a_session_tells_what_was_agreed_and_who_said_so(void **state)
 	rig_log_in(rig, &options);
 	snprintf(isid, sizeof(isid), "%02x%02x%02x%02x%02x%02x", used[0], used[1], used[2], used[3],
 		 used[4], used[5]);
-	assert_string_equal(rig_session_told(rig, 1, "isid"), isid);
-	assert_string_equal(rig_session_told(rig, 1, "agreed/header_digest"), "false");
+	assert_string_equal(rig_session_field(rig, 1, "isid"), isid);
+	assert_string_equal(rig_session_field(rig, 1, "agreed/header_digest"), "false");
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const bool given = login_option_table[i].number == LOGIN_PATH_TIMEOUT;
 		char member[32];
 
 		snprintf(member, sizeof(member), "options/%zu/source", i);
-		assert_string_equal(rig_session_told(rig, 1, member),
+		assert_string_equal(rig_session_field(rig, 1, member),
 				    given ? "login" : "configuration");
 		snprintf(member, sizeof(member), "options/%zu/value", i);
 		if (given)
-			assert_string_equal(rig_session_told(rig, 1, member), "2500");
+			assert_string_equal(rig_session_field(rig, 1, member), "2500");
 	}
 }
 
-static void only_what_was_asked_for_is_told(void **state)
+static void descriptions_are_filtered_by_map_and_session(void **state)
 {
 	struct rig *rig = *state;
 	char name[128];
 
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
-	strcpy(name, rig_map_told(rig, "name"));
+	strcpy(name, rig_map_field(rig, "name"));
 	assert_int_equal(rig_count(manager_describe_maps(rig->manager, name), ""), 1);
 	assert_int_equal(rig_count(manager_describe_paths(rig->manager, name, -1), ""), 4);
 	assert_int_equal(rig_count(manager_describe_paths(rig->manager, name, 1), ""), 1);
@@ -251,7 +251,7 @@ static void only_what_was_asked_for_is_told(void **state)
 	assert_int_equal(rig_count(manager_describe_sessions(rig->manager, "IQN.X", -1), ""), 0);
 }
 
-static void a_target_is_found_however_its_name_is_typed(void **state)
+static void target_lookup_is_case_insensitive(void **state)
 {
 	struct rig *rig = *state;
 
@@ -270,12 +270,12 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(objects_have_the_members_of_the_interface),
 		ROW(failed_logins_are_counted_by_cause),
-		cmocka_unit_test(a_time_has_its_bucket),
-		ROW(checks_are_timed_and_no_latency_is_made_up),
-		ROW(a_stored_login_tells_what_it_was_given),
-		ROW(a_session_tells_what_was_agreed_and_who_said_so),
-		ROW(only_what_was_asked_for_is_told),
-		ROW(a_target_is_found_however_its_name_is_typed),
+		cmocka_unit_test(latency_falls_into_the_right_bucket),
+		ROW(checks_are_timed_and_unknown_latency_is_omitted),
+		ROW(persistent_login_reports_its_options),
+		ROW(session_reports_parameters_and_their_source),
+		ROW(descriptions_are_filtered_by_map_and_session),
+		ROW(target_lookup_is_case_insensitive),
 	};
 
 	return cmocka_run_group_tests_name("manager views", tests, NULL, NULL);

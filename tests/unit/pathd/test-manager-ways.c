@@ -16,7 +16,7 @@
 #include "pathd/state/store.h"
 
 #define MISSING "gone0"
-#define NOWHERE "224.0.0.1:3260" /* TCP connects to a multicast address fail with ENETUNREACH */
+#define UNREACHABLE_PORTAL "224.0.0.1:3260" /* TCP connects to a multicast address fail with ENETUNREACH */
 
 static const char *const loopback[] = { "lo" };
 static const char *const both[] = { "lo", MISSING };
@@ -27,9 +27,9 @@ static const struct manager_login_options bound_to_both = {
 	.persistent = true, .from = both, .from_count = 2,
 };
 
-static struct rig_answer log_in(struct rig *rig, const struct manager_login_options *options)
+static struct rig_command_result log_in(struct rig *rig, const struct manager_login_options *options)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, options, &reply, NULL),
@@ -43,7 +43,7 @@ static const struct manager_login_options persistent = { .persistent = true };
 /* Add the target with the rig's first portal and, unless it is NULL, the portal @other. */
 static void add_portals(struct rig *rig, const char *other)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	const struct manager_login_options transient = { .transient = true };
 	char text[32];
@@ -74,12 +74,12 @@ static void count_bound(void *owner, const struct manager_session_view *view)
 		return;
 	count->sessions++;
 	count->up += view->state == MANAGER_SESSION_UP;
-	strcpy(count->isid, rig_session_told(count->rig, view->id, "isid"));
+	strcpy(count->isid, rig_session_field(count->rig, view->id, "isid"));
 	snprintf(count->error, sizeof(count->error), "%s", view->last_error);
 	if (view->state == MANAGER_SESSION_UP)
-		assert_string_equal(rig_session_told(count->rig, view->id, "interface"), "lo");
+		assert_string_equal(rig_session_field(count->rig, view->id, "interface"), "lo");
 	if (view->state == MANAGER_SESSION_WAITING)
-		assert_string_equal(rig_session_told(count->rig, view->id, "interface"), "");
+		assert_string_equal(rig_session_field(count->rig, view->id, "interface"), "");
 }
 
 static struct bound_count bound_to(struct rig *rig, const char *from)
@@ -95,7 +95,7 @@ static bool has_one_up(struct rig *rig)
 	return status_of(rig).sessions_up == 1;
 }
 
-static bool tells_what_is_missing(struct rig *rig)
+static bool reports_missing_interface(struct rig *rig)
 {
 	return strstr(bound_to(rig, MISSING).error, MISSING);
 }
@@ -108,7 +108,7 @@ static bool has_none_up(struct rig *rig)
 static void each_interface_has_a_session(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct bound_count before;
 	struct bound_count missing;
 
@@ -128,15 +128,15 @@ static void each_interface_has_a_session(void **state)
 	/* After a restart, each session keeps its interface and its ISID. */
 	rig_restart(rig);
 	rig_run(rig, has_one_up);
-	rig_run(rig, tells_what_is_missing);
+	rig_run(rig, reports_missing_interface);
 	assert_string_equal(bound_to(rig, "lo").isid, before.isid);
 	assert_string_equal(bound_to(rig, MISSING).isid, missing.isid);
 	assert_int_equal(bound_to(rig, MISSING).up, 0);
 }
 
-static void forget(struct rig *rig, const char *from)
+static void remove_persistent(struct rig *rig, const char *from)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
@@ -146,26 +146,26 @@ static void forget(struct rig *rig, const char *from)
 	rig_wait(rig, &answer);
 }
 
-static void one_interface_is_forgotten_alone(void **state)
+static void persistent_login_is_removed_per_interface(void **state)
 {
 	struct rig *rig = *state;
 
 	add_portals(rig, NULL);
 	log_in(rig, &bound_to_both);
 	assert_int_equal(status_of(rig).persistents, 2);
-	forget(rig, MISSING);
+	remove_persistent(rig, MISSING);
 	assert_int_equal(status_of(rig).persistents, 1);
-	forget(rig, MISSING);
+	remove_persistent(rig, MISSING);
 	assert_int_equal(status_of(rig).persistents, 1);
-	forget(rig, "lo");
+	remove_persistent(rig, "lo");
 	assert_int_equal(status_of(rig).persistents, 0);
 }
 
-static void a_login_that_says_nothing_takes_what_is_stored(void **state)
+static void login_without_interfaces_uses_the_stored_ones(void **state)
 {
-	const struct manager_which which = { .target = RIG_TARGET };
+	const struct manager_session_selector which = { .target = RIG_TARGET };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	add_portals(rig, NULL);
@@ -182,7 +182,7 @@ static void a_login_that_says_nothing_takes_what_is_stored(void **state)
 }
 
 /* The session already uses that interface, so it is not disconnected. */
-static void a_session_that_was_not_bound_is_from_now_on(void **state)
+static void unbound_session_is_bound_without_reconnect(void **state)
 {
 	struct rig *rig = *state;
 	struct bound_count before;
@@ -202,7 +202,7 @@ static void a_session_that_was_not_bound_is_from_now_on(void **state)
 }
 
 /* Otherwise both sessions would permanently use the same interface. */
-static void a_lost_session_stays_beside_one_that_is_bound(void **state)
+static void lost_unbound_session_stays_unbound(void **state)
 {
 	static const char *const missing[] = { MISSING };
 	const struct manager_login_options bound_elsewhere = {
@@ -214,7 +214,7 @@ static void a_lost_session_stays_beside_one_that_is_bound(void **state)
 	log_in(rig, &persistent);
 	log_in(rig, &bound_elsewhere);
 	assert_int_equal(status_of(rig).sessions, 2);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_none_up);
 	log_in(rig, NULL);
@@ -223,7 +223,7 @@ static void a_lost_session_stays_beside_one_that_is_bound(void **state)
 	assert_int_equal(bound_to(rig, MISSING).sessions, 1);
 }
 
-static void an_address_means_its_interface(void **state)
+static void source_address_selects_its_interface(void **state)
 {
 	static const char *const address[] = { "127.0.0.1" };
 	const struct manager_login_options by_address = { .from = address, .from_count = 1 };
@@ -248,7 +248,7 @@ static void an_interface_that_is_named_twice_has_one_session(void **state)
 }
 
 /* No interface is on the portal's subnet, so the routing table decides. */
-static void all_is_one_where_no_link_has_the_portal(void **state)
+static void from_all_creates_one_session_for_routed_portal(void **state)
 {
 	static const char *const all[] = { "all" };
 	const struct manager_login_options by_all = { .from = all, .from_count = 1 };
@@ -260,10 +260,10 @@ static void all_is_one_where_no_link_has_the_portal(void **state)
 	assert_int_equal(status_of(rig).sessions, 1);
 }
 
-static void nonsense_is_refused(void **state)
+static void invalid_interface_name_is_refused(void **state)
 {
-	static const char *const nonsense[] = { "eth 0" };
-	const struct manager_login_options options = { .from = nonsense, .from_count = 1 };
+	static const char *const invalid[] = { "eth 0" };
+	const struct manager_login_options options = { .from = invalid, .from_count = 1 };
 	struct rig *rig = *state;
 	struct fault fault = { 0 };
 
@@ -276,10 +276,10 @@ static void nonsense_is_refused(void **state)
 
 /* ---- unreachable portals ---- */
 
-static void a_link_local_portal_is_left_out(void **state)
+static void link_local_portal_without_zone_is_skipped(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
 	add_portals(rig, "[fe80::1]:3260");
 	answer = log_in(rig, &persistent);
@@ -305,12 +305,12 @@ static size_t missed_sessions(struct rig *rig)
 	return missed;
 }
 
-static void a_portal_where_nobody_was_is_not_missed(void **state)
+static void never_reached_portal_is_not_reported_as_missing(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
-	add_portals(rig, NOWHERE);
+	add_portals(rig, UNREACHABLE_PORTAL);
 	answer = log_in(rig, &persistent);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(answer.parts, 2);
@@ -323,20 +323,20 @@ static void a_portal_where_nobody_was_is_not_missed(void **state)
 	assert_int_equal(status_of(rig).sessions, 2);
 	assert_int_equal(missed_sessions(rig), 0);
 	/* The first portal was reachable before, so its failure is reported. */
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	rig_restart(rig);
 	rig_run(rig, NULL);
 	assert_int_equal(missed_sessions(rig), 2);
 }
 
-static void a_portal_that_was_named_is_missed(void **state)
+static void explicitly_given_portal_is_reported_as_missing(void **state)
 {
-	const char *const named[] = { NOWHERE };
+	const char *const named[] = { UNREACHABLE_PORTAL };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
-	add_portals(rig, NOWHERE);
+	add_portals(rig, UNREACHABLE_PORTAL);
 	log_in(rig, NULL);
 	/* not retried, because it is not persistent */
 	assert_int_equal(status_of(rig).sessions, 1);
@@ -347,18 +347,18 @@ static void a_portal_that_was_named_is_missed(void **state)
 	assert_int_equal(missed_sessions(rig), 1);
 }
 
-static void somebody_must_be_there(void **state)
+static void login_fails_if_no_portal_accepts_it(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->portals[0].manner = RIG_DENIES;
-	add_portals(rig, NOWHERE);
+	rig->portals[0].behavior = RIG_DENIES;
+	add_portals(rig, UNREACHABLE_PORTAL);
 	assert_int_equal(log_in(rig, NULL).code, -EACCES);
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 
 /* The target's own name for its interface (the IPv6 zone) has no meaning on this host. */
-static void a_link_local_portal_is_where_its_target_was_asked(void **state)
+static void link_local_portal_uses_zone_of_discovery_portal(void **state)
 {
 	static const struct {
 		const char *asked;
@@ -389,10 +389,10 @@ static void a_link_local_portal_is_where_its_target_was_asked(void **state)
 		rig_store(rig, &portal);
 		rig_store(rig, &told);
 		rig_restart(rig);
-		assert_string_equal(rig_told(manager_describe_targets(rig->manager, NULL),
+		assert_string_equal(rig_json_field(manager_describe_targets(rig->manager, NULL),
 					     "/0/portals/0/portal"),
 				    rows[i].portal);
-		obstacle = rig_told(manager_describe_targets(rig->manager, NULL),
+		obstacle = rig_json_field(manager_describe_targets(rig->manager, NULL),
 				    "/0/portals/0/obstacle");
 		assert_int_equal(*obstacle == '\0', rows[i].usable);
 		portal.kind = STORE_REMOVE_PORTAL;
@@ -404,19 +404,19 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(each_interface_has_a_session),
-		ROW(one_interface_is_forgotten_alone),
-		ROW(a_login_that_says_nothing_takes_what_is_stored),
-		ROW(a_session_that_was_not_bound_is_from_now_on),
-		ROW(a_lost_session_stays_beside_one_that_is_bound),
-		ROW(an_address_means_its_interface),
+		ROW(persistent_login_is_removed_per_interface),
+		ROW(login_without_interfaces_uses_the_stored_ones),
+		ROW(unbound_session_is_bound_without_reconnect),
+		ROW(lost_unbound_session_stays_unbound),
+		ROW(source_address_selects_its_interface),
 		ROW(an_interface_that_is_named_twice_has_one_session),
-		ROW(all_is_one_where_no_link_has_the_portal),
-		ROW(nonsense_is_refused),
-		ROW(a_link_local_portal_is_left_out),
-		ROW(a_portal_where_nobody_was_is_not_missed),
-		ROW(a_portal_that_was_named_is_missed),
-		ROW(somebody_must_be_there),
-		ROW(a_link_local_portal_is_where_its_target_was_asked),
+		ROW(from_all_creates_one_session_for_routed_portal),
+		ROW(invalid_interface_name_is_refused),
+		ROW(link_local_portal_without_zone_is_skipped),
+		ROW(never_reached_portal_is_not_reported_as_missing),
+		ROW(explicitly_given_portal_is_reported_as_missing),
+		ROW(login_fails_if_no_portal_accepts_it),
+		ROW(link_local_portal_uses_zone_of_discovery_portal),
 	};
 
 	return cmocka_run_group_tests_name("manager ways", tests, NULL, NULL);

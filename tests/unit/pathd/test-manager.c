@@ -21,7 +21,7 @@
 static void portal_add_finds_the_target(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
@@ -32,7 +32,7 @@ static void portal_add_finds_the_target(void **state)
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(answer.parts, 1);
 	assert_string_equal(answer.last_object, RIG_TARGET);
-	assert_string_equal(rig_told(manager_describe_targets(rig->manager, NULL), "/0/name"),
+	assert_string_equal(rig_json_field(manager_describe_targets(rig->manager, NULL), "/0/name"),
 			    RIG_TARGET);
 	assert_int_equal(rig_count(manager_describe_targets(rig->manager, NULL), "/0/mechanisms"),
 			 1);
@@ -40,12 +40,12 @@ static void portal_add_finds_the_target(void **state)
 			 RIG_PORTALS);
 }
 
-static void a_portal_is_added_again_without_an_error(void **state)
+static void adding_a_portal_again_succeeds(void **state)
 {
 	const struct manager_login_options options = { .values = LOGIN_ONE(
 					       DATA_DIGEST, ISCSI_DIGEST_OFFER_CRC32C_NONE) };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	char text[32];
 
@@ -69,7 +69,7 @@ static void a_portal_is_added_again_without_an_error(void **state)
 
 static void add_target(struct rig *rig, const char *portal)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_target_add(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply,
@@ -79,10 +79,10 @@ static void add_target(struct rig *rig, const char *portal)
 	assert_int_equal(answer.code, 0);
 }
 
-static int remove_one(struct rig *rig, size_t what, const char *name, struct rig_answer *answer,
+static int remove_one(struct rig *rig, size_t what, const char *name, struct rig_command_result *answer,
 		      struct fault *fault)
 {
-	const struct manager_which at = { .portal = name };
+	const struct manager_session_selector at = { .portal = name };
 	const struct manager_reply reply = rig_reply(answer);
 	struct manager *manager = rig->manager;
 
@@ -98,18 +98,18 @@ static int remove_one(struct rig *rig, size_t what, const char *name, struct rig
 	case 4:
 		return manager_map_remove(manager, name, false, &reply, fault);
 	default:
-		return manager_map_forget(manager, name, false, &reply, fault);
+		return manager_map_purge(manager, name, false, &reply, fault);
 	}
 }
 
 /* A repeated removal changes nothing. For a name that never existed, the error lists valid ones. */
-static void what_is_gone_is_removed_without_an_error(void **state)
+static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 {
 	static const char *const wrong[] = { "192.0.2.7", "192.0.2.7", "iqn.2026-01.org.example:no",
 					     "iqn.2026-01.org.example:no", "no", "no" };
 	const struct manager_login_options persistent = { .persistent = true };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	char portal[32];
 	const char *right[] = { rig_portal_name(rig, 0, portal), portal, RIG_TARGET, RIG_TARGET, "mpath0",
 				"mpath0" };
@@ -134,8 +134,8 @@ static void what_is_gone_is_removed_without_an_error(void **state)
 /* Otherwise the administrator would only notice the typo after pulling a cable. */
 static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 {
-	const struct manager_which which = { .target = "iqn.2026-01.org.example:rog" };
-	const struct manager_which other = { .target = "iqn.2026-01.org.example:another" };
+	const struct manager_session_selector which = { .target = "iqn.2026-01.org.example:rog" };
+	const struct manager_session_selector other = { .target = "iqn.2026-01.org.example:another" };
 	struct rig *rig = *state;
 	struct fault fault = { 0 };
 
@@ -146,14 +146,14 @@ static void a_logout_from_a_mistyped_target_is_an_error(void **state)
 	assert_null(strstr(fault.text, RIG_TARGET));
 }
 
-static void a_failed_portal_stays(void **state)
+static void portal_is_stored_although_discovery_fails(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
 					    &reply, NULL),
 			 0);
@@ -170,29 +170,29 @@ static bool target_is_known(struct rig *rig)
 	return status_of(rig).targets == 1;
 }
 
-static void discover_late(struct rig *rig, enum rig_manner manner)
+static void discover_late(struct rig *rig, enum rig_portal_behavior behavior)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
-	rig->portals[0].manner = manner;
+	rig->portals[0].behavior = behavior;
 	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
 					    &reply, NULL),
 			 0);
 	rig_wait(rig, &answer);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, target_is_known);
 }
 
 /* After a power failure, hosts come up before their storage. */
-static void a_portal_that_comes_later_is_asked_again(void **state)
+static void discovery_is_retried_after_connection_failure(void **state)
 {
 	discover_late(*state, RIG_REFUSES);
 }
 
 /* A target that is still starting may not have loaded its access list yet. */
-static void a_portal_that_refused_is_asked_again(void **state)
+static void discovery_is_retried_after_login_rejection(void **state)
 {
 	discover_late(*state, RIG_DENIES);
 }
@@ -201,10 +201,10 @@ static void a_portal_that_refused_is_asked_again(void **state)
  * A target with several portals closes a discovery session when another one logs in with the same
  * initiator name and ISID.
  */
-static void portals_that_are_asked_together_are_told_apart(void **state)
+static void discovery_uses_a_different_isid_per_portal(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answers[2];
+	struct rig_command_result answers[2];
 	char text[32];
 
 	for (unsigned int i = 0; i < 2; i++) {
@@ -218,10 +218,10 @@ static void portals_that_are_asked_together_are_told_apart(void **state)
 	assert_memory_not_equal(rig->portals[0].discovery_isid, rig->portals[1].discovery_isid, 6);
 }
 
-static void who_only_asks_leaves_nothing(void **state)
+static void one_shot_discovery_stores_nothing(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 	const char *portal = rig_portal_name(rig, 0, text);
@@ -233,7 +233,7 @@ static void who_only_asks_leaves_nothing(void **state)
 	assert_string_equal(answer.last_object, RIG_TARGET);
 	assert_int_equal(status_of(rig).portals, 0);
 	assert_int_equal(status_of(rig).targets, 0);
-	rig->portals[0].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_REFUSES;
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_discover(rig->manager, portal, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
@@ -244,12 +244,12 @@ static void who_only_asks_leaves_nothing(void **state)
 	assert_int_equal(manager_discover(rig->manager, portal, NULL, NULL, NULL), 0);
 }
 
-static void who_knows_a_target_logs_in_without_a_list(void **state)
+static void login_without_discovery_needs_a_portal(void **state)
 {
 	const struct manager_login_options unlisted = { .unlisted = true };
-	const struct manager_which which = { .target = RIG_TARGET };
+	const struct manager_session_selector which = { .target = RIG_TARGET };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 	const char *portal = rig_portal_name(rig, 1, text);
@@ -277,7 +277,7 @@ static void targets_are_known_after_a_restart(void **state)
 
 	rig_log_in(rig, NULL);
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_REFUSES;
+		rig->portals[i].behavior = RIG_REFUSES;
 	rig_restart(rig);
 	assert_int_equal(status_of(rig).targets, 1);
 }
@@ -287,7 +287,7 @@ static void login_publishes_one_map(void **state)
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
-	assert_true(has_four(rig));
+	assert_true(has_four_live_paths(rig));
 	assert_int_equal(status_of(rig).sessions_up, 4);
 	assert_int_equal(status_of(rig).maps, 1);
 	assert_int_equal(status_of(rig).maps_ok, 1);
@@ -296,21 +296,21 @@ static void login_publishes_one_map(void **state)
 	assert_false(rig->isid_used_early);
 }
 
-static void two_units_are_two_maps(void **state)
+static void two_luns_get_two_maps(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	assert_int_equal(status_of(rig).maps, 2);
 	assert_int_equal(status_of(rig).paths_usable, 8);
 }
 
-static void the_slowest_io_is_measured_anew_for_one_map(void **state)
+static void stats_reset_applies_to_one_map_or_all(void **state)
 {
 	struct rig *rig = *state;
 
-	rig->units[1] = (struct rig_unit){ .present = true, .naa = 2, .blocks = 4096 };
+	rig->units[1] = (struct rig_lun){ .present = true, .naa = 2, .blocks = 4096 };
 	rig_log_in(rig, NULL);
 	assert_int_equal(manager_reset_stats(rig->manager, "mpath1", NULL), 0);
 	assert_int_equal(rig_map(rig, "mpath0")->resets, 0);
@@ -320,13 +320,13 @@ static void the_slowest_io_is_measured_anew_for_one_map(void **state)
 	assert_int_equal(manager_reset_stats(rig->manager, "mpath2", NULL), -ENOENT);
 }
 
-static void count_of_map(void *owner, const struct manager_event *event)
+static void count_path_events_of_map(void *owner, const struct manager_event *event)
 {
 	*(size_t *)owner += strcmp(event->noun, "path") == 0 && event->map && strcmp(event->map, "mpath0") == 0;
 }
 
 /* One journal query must be able to find all events of a map. */
-static void events_of_paths_name_their_map(void **state)
+static void path_events_include_the_map_name(void **state)
 {
 	struct rig *rig = *state;
 	struct manager_subscription *subscription;
@@ -335,15 +335,15 @@ static void events_of_paths_name_their_map(void **state)
 	rig_log_in(rig, NULL);
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, has_four_up);
-	assert_int_equal(manager_subscribe(rig->manager, 0, count_of_map, &count, &subscription, NULL), 0);
+	assert_int_equal(manager_subscribe(rig->manager, 0, count_path_events_of_map, &count, &subscription, NULL), 0);
 	manager_unsubscribe(subscription);
 	assert_true(count >= 2); /* path lost, path restored */
 }
 
-static void a_map_counts_a_path_that_comes_later(void **state)
+static void map_event_includes_a_path_added_later(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char name[32];
 	const char *portal = rig_portal_name(rig, 1, name);
@@ -354,14 +354,14 @@ static void a_map_counts_a_path_that_comes_later(void **state)
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, &portal, 1, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	rig_run(rig, NULL);
-	assert_string_equal(rig_told(manager_describe_maps(rig->manager, NULL), "/0/last_event"),
+	assert_string_equal(rig_json_field(manager_describe_maps(rig->manager, NULL), "/0/last_event"),
 			    "2 of 2 paths usable");
 }
 
 static void login_to_one_portal(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	char text[32];
 	const char *portal = rig_portal_name(rig, 2, text);
@@ -389,7 +389,7 @@ static void login_to_one_portal(void **state)
 static void add_sessions(struct rig *rig, uint32_t count)
 {
 	const struct manager_login_options options = { .sessions = count };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
@@ -409,11 +409,11 @@ static bool has_three_sessions(struct rig *rig)
 }
 
 /* Administrators use session ids in notes and scripts. */
-static void sessions_have_their_numbers_again_after_a_restart(void **state)
+static void session_ids_survive_a_reboot(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	unsigned int before = 0;
 	unsigned int after = 0;
@@ -433,11 +433,11 @@ static void sessions_have_their_numbers_again_after_a_restart(void **state)
 	assert_int_equal(after, 0x1c);
 }
 
-static void also_where_the_first_attempts_were_refused(void **state)
+static void rejected_logins_do_not_consume_session_ids(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	unsigned int ids = 0;
 	char text[32];
@@ -445,7 +445,7 @@ static void also_where_the_first_attempts_were_refused(void **state)
 	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_DENIES;
+		rig->portals[i].behavior = RIG_DENIES;
 	for (int attempt = 0; attempt < 2; attempt++) {
 		reply = rig_reply(&answer);
 		assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, NULL, &reply, NULL), 0);
@@ -453,18 +453,18 @@ static void also_where_the_first_attempts_were_refused(void **state)
 		assert_int_equal(answer.failed_parts, RIG_PORTALS);
 	}
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_ANSWERS;
+		rig->portals[i].behavior = RIG_PORTAL_ACCEPTS;
 	rig_log_in(rig, &options);
 	manager_visit_sessions(rig->manager, note_ids, &ids);
 	assert_int_equal(ids, 0x1e);
 }
 
-static void also_those_of_a_login_after_a_logout(void **state)
+static void session_ids_of_a_second_login_survive_a_reboot(void **state)
 {
 	const struct manager_login_options options = { .persistent = true };
-	const struct manager_which which = { .target = RIG_TARGET };
+	const struct manager_session_selector which = { .target = RIG_TARGET };
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	unsigned int before = 0;
 	unsigned int after = 0;
@@ -494,7 +494,7 @@ static void several_sessions_to_one_portal(void **state)
 			assert_memory_not_equal(rig->sessions[a].isid, rig->sessions[b].isid, 6);
 }
 
-static unsigned int crowded_sessions(const struct rig *rig)
+static unsigned int count_burst_sessions(const struct rig *rig)
 {
 	unsigned int count = 0;
 
@@ -503,14 +503,14 @@ static unsigned int crowded_sessions(const struct rig *rig)
 	return count;
 }
 
-static void the_plane_hears_that_many_log_in(void **state)
+static void login_burst_is_reported_to_the_data_plane(void **state)
 {
 	struct rig *rig = *state;
 
 	rig_log_in(rig, NULL);
-	assert_int_equal(crowded_sessions(rig), 0);
+	assert_int_equal(count_burst_sessions(rig), 0);
 	add_sessions(rig, 4);
-	assert_in_range(crowded_sessions(rig), 1, 15); /* the last login has no concurrent logins */
+	assert_in_range(count_burst_sessions(rig), 1, 15); /* the last login has no concurrent logins */
 }
 
 #define TARGET_PORTALS 64
@@ -530,12 +530,12 @@ static size_t count_portals(struct rig *rig)
 }
 
 /* The target has exactly the portals of the most recent add command. */
-static void a_target_that_was_added_by_hand_keeps_its_portals(void **state)
+static void manually_added_target_keeps_its_portals(void **state)
 {
 	struct rig *rig = *state;
 	char texts[TARGET_PORTALS + 1][32];
 	const char *portals[TARGET_PORTALS + 1];
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	for (unsigned int i = 0; i <= TARGET_PORTALS; i++) {
@@ -560,16 +560,16 @@ static void a_target_that_was_added_by_hand_keeps_its_portals(void **state)
 	assert_int_equal(count_portals(rig), 1);
 }
 
-static void a_failed_login_leaves_nothing(void **state)
+static void failed_login_leaves_no_session(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	const char *target = RIG_TARGET;
 	char text[32];
 	const char *portal = rig_portal_name(rig, 1, text);
 
-	rig->portals[1].manner = RIG_DENIES;
+	rig->portals[1].behavior = RIG_DENIES;
 	add_target(rig, portal);
 	assert_int_equal(manager_login(rig->manager, target, NULL, 0, NULL, &reply, NULL), 0);
 	rig_wait(rig, &answer);
@@ -579,7 +579,7 @@ static void a_failed_login_leaves_nothing(void **state)
 	assert_int_equal(status_of(rig).sessions, 0);
 }
 
-static void log_in_at_one(struct rig *rig, unsigned int portal, struct rig_answer *answer)
+static void log_in_at_one(struct rig *rig, unsigned int portal, struct rig_command_result *answer)
 {
 	const struct manager_reply reply = rig_reply(answer);
 	char text[32];
@@ -600,26 +600,26 @@ static bool is_at_the_second_portal(struct rig *rig)
 	return rig->portals[1].logins == 1 && status_of(rig).sessions_up == 1;
 }
 
-static void a_temporary_redirect_counts_for_one_login(void **state)
+static void temporary_redirect_applies_to_one_login(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	char text[32];
 
-	rig->portals[0].manner = RIG_MOVED;
-	rig->portals[1].manner = RIG_MOVED;
+	rig->portals[0].behavior = RIG_MOVED;
+	rig->portals[1].behavior = RIG_MOVED;
 	log_in_at_one(rig, 0, &answer);
 	assert_int_equal(answer.code, 0);
 	assert_int_equal(rig->portals[2].logins, 1);
-	assert_string_equal(rig_session_told(rig, 1, "redirected"), "true");
-	assert_string_equal(rig_session_told(rig, 1, "address"), rig_portal_name(rig, 2, text));
-	assert_string_equal(rig_session_told(rig, 1, "portal"), rig_portal_name(rig, 0, text));
-	rig->portals[0].manner = RIG_ANSWERS;
+	assert_string_equal(rig_session_field(rig, 1, "redirected"), "true");
+	assert_string_equal(rig_session_field(rig, 1, "address"), rig_portal_name(rig, 2, text));
+	assert_string_equal(rig_session_field(rig, 1, "portal"), rig_portal_name(rig, 0, text));
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, is_at_the_first_portal); /* the next login starts at the original portal */
 }
 
-static bool moved_portal_had_two(struct rig *rig)
+static bool new_portal_has_second_login(struct rig *rig)
 {
 	return rig->portals[1].logins == 2 && status_of(rig).sessions_up == 1;
 }
@@ -627,15 +627,15 @@ static bool moved_portal_had_two(struct rig *rig)
 static void a_permanent_redirect_is_kept_while_it_works(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
-	rig->portals[0].manner = RIG_MOVED_FOR_GOOD;
+	rig->portals[0].behavior = RIG_MOVED_PERMANENTLY;
 	log_in_at_one(rig, 0, &answer);
 	assert_int_equal(answer.code, 0);
-	rig->portals[0].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
-	rig_run(rig, moved_portal_had_two);
-	rig->portals[1].manner = RIG_REFUSES;
+	rig_run(rig, new_portal_has_second_login);
+	rig->portals[1].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, is_at_the_first_portal); /* the new address fails: retry the original */
 }
@@ -644,26 +644,26 @@ static void a_permanent_redirect_is_kept_while_it_works(void **state)
  * Another portal group is another I_T nexus, so this login does not terminate the commands of the
  * lost session.
  */
-static void a_redirect_into_another_group_proves_nothing(void **state)
+static void redirect_to_other_portal_group_confirms_no_drain(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
 	rig->portals[1].tag = 2;
 	log_in_at_one(rig, 0, &answer);
-	rig->portals[0].manner = RIG_MOVED;
+	rig->portals[0].behavior = RIG_MOVED;
 	rig_lose(rig, 1, PLANE_DOWN_RESET);
 	rig_run(rig, is_at_the_second_portal);
 	assert_int_equal(rig->sessions[1].proven, 0);
 }
 
-static void redirects_in_circles_are_given_up(void **state)
+static void redirect_loop_fails_with_eloop(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
 	for (size_t i = 0; i < RIG_PORTALS; i++)
-		rig->portals[i].manner = RIG_MOVED;
+		rig->portals[i].behavior = RIG_MOVED;
 	log_in_at_one(rig, 0, &answer);
 	assert_int_equal(answer.code, -ELOOP);
 	assert_int_equal(status_of(rig).sessions, 0);
@@ -673,12 +673,12 @@ static void a_persistent_login_is_stored_though_it_fails(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 	const char *portal = rig_portal_name(rig, 1, text);
 
-	rig->portals[1].manner = RIG_REFUSES;
+	rig->portals[1].behavior = RIG_REFUSES;
 	add_target(rig, portal);
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &options, &reply, NULL),
 			 0);
@@ -686,14 +686,14 @@ static void a_persistent_login_is_stored_though_it_fails(void **state)
 	assert_true(answer.code < 0);
 	assert_int_equal(status_of(rig).persistents, 1);
 	assert_int_equal(status_of(rig).sessions, 1); /* the session keeps retrying */
-	rig->portals[1].manner = RIG_ANSWERS;
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	rig_restart(rig);
 	assert_int_equal(status_of(rig).persistents, 1);
 }
 
 static void log_in_again(struct rig *rig, const struct manager_login_options *options)
 {
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, options, &reply, NULL),
@@ -703,13 +703,13 @@ static void log_in_again(struct rig *rig, const struct manager_login_options *op
 }
 
 /* Start a login without CHAP to a portal that rejects or ignores it. */
-static void begin_without_chap(struct rig *rig, enum rig_manner manner, struct rig_answer *answer)
+static void begin_without_chap(struct rig *rig, enum rig_portal_behavior behavior, struct rig_command_result *answer)
 {
 	const struct manager_login_options without = { .persistent = true };
 	const struct manager_reply reply = rig_reply(answer);
 	char text[32];
 
-	rig->portals[1].manner = manner;
+	rig->portals[1].behavior = behavior;
 	add_target(rig, rig_portal_name(rig, 1, text));
 	assert_int_equal(manager_login(rig->manager, RIG_TARGET, NULL, 0, &without, &reply, NULL),
 			 0);
@@ -722,14 +722,14 @@ static void log_in_with_chap(struct rig *rig)
 						    .auth = STORE_AUTH_CHAP,
 						    .secret = &secret };
 
-	rig->portals[1].manner = RIG_ANSWERS;
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	log_in_again(rig, &chap);
 }
 
-static void a_login_that_fails_takes_another_secret(void **state)
+static void failing_login_accepts_new_credentials(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
 	begin_without_chap(rig, RIG_DENIES, &answer);
 	rig_wait(rig, &answer);
@@ -740,19 +740,19 @@ static void a_login_that_fails_takes_another_secret(void **state)
 	assert_int_equal(rig_count_chap(rig), 1);
 }
 
-static bool portal_one_is_asked(struct rig *rig)
+static bool portal_one_has_connection(struct rig *rig)
 {
 	return !list_empty(&rig->portals[1].connections);
 }
 
 /* The first login was sent without CHAP. It must not succeed now that CHAP is required. */
-static void a_login_on_its_way_begins_anew_with_another_secret(void **state)
+static void pending_login_restarts_with_new_credentials(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 
-	begin_without_chap(rig, RIG_SWALLOWS, &answer);
-	rig_run(rig, portal_one_is_asked);
+	begin_without_chap(rig, RIG_PORTAL_UNRESPONSIVE, &answer);
+	rig_run(rig, portal_one_has_connection);
 	rig_run(rig, NULL);
 	log_in_with_chap(rig);
 	if (!answer.done)
@@ -761,7 +761,7 @@ static void a_login_on_its_way_begins_anew_with_another_secret(void **state)
 	assert_int_equal(rig_count_chap(rig), 1);
 }
 
-static void persistent_sessions_come_back_with_their_isids(void **state)
+static void persistent_sessions_keep_isids_after_restart(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true };
@@ -779,11 +779,11 @@ static void persistent_sessions_come_back_with_their_isids(void **state)
 	assert_string_equal(name, rig_map(rig, NULL)->name);
 }
 
-static void sessions_that_are_there_become_persistent(void **state)
+static void existing_sessions_can_be_made_persistent(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig->portals_listed = 3;
@@ -814,8 +814,8 @@ static void a_login_is_stored_once(void **state)
 	struct rig *rig = *state;
 	const struct manager_login_options only_store = { .persistent_only = true };
 	const struct manager_login_options persistent = { .persistent = true };
-	const struct manager_which which = { .target = RIG_TARGET };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .target = RIG_TARGET };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig_log_in(rig, &persistent);
@@ -834,14 +834,14 @@ static void a_login_is_stored_once(void **state)
 }
 
 /* This holds whether the first login is waiting for the database or for the target. */
-static void logins_at_once_make_one_session(void **state)
+static void concurrent_logins_create_one_session(void **state)
 {
 	struct rig *rig = *state;
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
 	struct manager_login_options options = { .has_auth = true,
 						 .auth = STORE_AUTH_CHAP,
 						 .secret = &secret };
-	struct rig_answer answers[10];
+	struct rig_command_result answers[10];
 	char text[32];
 
 	add_target(rig, rig_portal_name(rig, 0, text));
@@ -865,7 +865,7 @@ static void logins_at_once_make_one_session(void **state)
 }
 
 /* Two sessions with the same ISID would replace each other indefinitely. */
-static void a_login_that_was_stored_twice_is_made_once(void **state)
+static void duplicate_login_record_creates_one_session(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options persistent = { .persistent = true };
@@ -913,11 +913,11 @@ static bool has_no_session(struct rig *rig)
 	return status_of(rig).sessions == 0;
 }
 
-static void logout_takes_everything_away(void **state)
+static void logout_removes_sessions_and_maps(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .target = RIG_TARGET };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .target = RIG_TARGET };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig_log_in(rig, NULL);
@@ -935,9 +935,9 @@ static void logout_takes_everything_away(void **state)
 static void logout_of_the_last_path_needs_force(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which three = { .target = RIG_TARGET };
-	const struct manager_which one = { .has_session = true, .session_id = 1 };
-	struct rig_answer answer;
+	const struct manager_session_selector three = { .target = RIG_TARGET };
+	const struct manager_session_selector one = { .has_session = true, .session_id = 1 };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
 
@@ -960,15 +960,15 @@ static void logout_of_the_last_path_needs_force(void **state)
 	assert_null(rig_map(rig, NULL));
 }
 
-static void logout_wins_over_a_reconnect(void **state)
+static void logout_cancels_a_reconnect(void **state)
 {
 	struct rig *rig = *state;
-	const struct manager_which which = { .has_session = true, .session_id = 1 };
-	struct rig_answer answer;
+	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
+	struct rig_command_result answer;
 	struct manager_reply reply;
 
 	rig_log_in(rig, NULL);
-	rig->portals[0].manner = RIG_SWALLOWS;
+	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
 	reply = rig_reply(&answer);
 	assert_int_equal(manager_logout(rig->manager, &which, false, &reply, NULL), 0);
@@ -1005,17 +1005,17 @@ static void events_come_in_order(void **state)
 	manager_unsubscribe(subscription);
 }
 
-static void a_forgotten_owner_is_not_called(void **state)
+static void reply_is_not_called_after_manager_forget(void **state)
 {
 	struct rig *rig = *state;
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	char text[32];
 
 	assert_int_equal(manager_portal_add(rig->manager, rig_portal_name(rig, 0, text), NULL,
 					    &reply, NULL),
 			 0);
-	manager_forget(rig->manager, &answer);
+	manager_cancel_replies(rig->manager, &answer);
 	for (size_t i = 0; i < 100 && status_of(rig).targets == 0; i++)
 		rig_run(rig, NULL);
 	rig_run(rig, NULL);
@@ -1023,11 +1023,11 @@ static void a_forgotten_owner_is_not_called(void **state)
 	assert_false(answer.done);
 }
 
-static void the_node_gets_another_name(void **state)
+static void node_name_is_normalized_and_stored(void **state)
 {
 	struct rig *rig = *state;
 	const char *name = "iqn.2026-01.org.example:NODE";
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 
@@ -1039,13 +1039,13 @@ static void the_node_gets_another_name(void **state)
 	assert_string_equal(manager_node_name(rig->manager), "iqn.2026-01.org.example:node");
 }
 
-static void the_node_is_changed_by_several_at_once(void **state)
+static void concurrent_chap_change_keeps_new_node_name(void **state)
 {
 	struct rig *rig = *state;
 	const char *name = "iqn.2026-01.org.example:node";
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
 	const struct manager_chap_default chap = { .incoming = true, .secret = &secret };
-	struct rig_answer answer;
+	struct rig_command_result answer;
 	const struct manager_reply reply = rig_reply(&answer);
 	struct fault fault = { 0 };
 
@@ -1057,22 +1057,22 @@ static void the_node_is_changed_by_several_at_once(void **state)
 	assert_string_equal(manager_node_name(rig->manager), name);
 }
 
-static void the_manager_closes_in_the_middle_of_everything(void **state)
+static void manager_can_close_while_sessions_reconnect(void **state)
 {
 	struct rig *rig = *state;
 	const struct manager_login_options options = { .persistent = true };
 
 	rig_log_in(rig, &options);
-	rig->portals[0].manner = RIG_SWALLOWS;
-	rig->portals[1].manner = RIG_REFUSES;
+	rig->portals[0].behavior = RIG_PORTAL_UNRESPONSIVE;
+	rig->portals[1].behavior = RIG_REFUSES;
 	rig_lose(rig, 1, PLANE_DOWN_TIMEOUT);
 	rig_lose(rig, 2, PLANE_DOWN_RESET);
 	rig_lose(rig, 3, PLANE_DOWN_RESET);
 	rig_run(rig, NULL);
 	rig_restart(rig);
 	rig_run(rig, NULL);
-	rig->portals[0].manner = RIG_ANSWERS;
-	rig->portals[1].manner = RIG_ANSWERS;
+	rig->portals[0].behavior = RIG_PORTAL_ACCEPTS;
+	rig->portals[1].behavior = RIG_PORTAL_ACCEPTS;
 	rig_run(rig, has_four_up);
 }
 
@@ -1080,50 +1080,50 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(portal_add_finds_the_target),
-		ROW(a_portal_is_added_again_without_an_error),
-		ROW(what_is_gone_is_removed_without_an_error),
+		ROW(adding_a_portal_again_succeeds),
+		ROW(repeated_removal_succeeds_but_unknown_name_fails),
 		ROW(a_logout_from_a_mistyped_target_is_an_error),
-		ROW(a_failed_portal_stays),
-		ROW(a_portal_that_comes_later_is_asked_again),
-		ROW(a_portal_that_refused_is_asked_again),
-		ROW(portals_that_are_asked_together_are_told_apart),
+		ROW(portal_is_stored_although_discovery_fails),
+		ROW(discovery_is_retried_after_connection_failure),
+		ROW(discovery_is_retried_after_login_rejection),
+		ROW(discovery_uses_a_different_isid_per_portal),
 		ROW(targets_are_known_after_a_restart),
 		ROW(login_publishes_one_map),
-		ROW(two_units_are_two_maps),
-		ROW(the_slowest_io_is_measured_anew_for_one_map),
-		ROW(events_of_paths_name_their_map),
-		ROW(a_map_counts_a_path_that_comes_later),
+		ROW(two_luns_get_two_maps),
+		ROW(stats_reset_applies_to_one_map_or_all),
+		ROW(path_events_include_the_map_name),
+		ROW(map_event_includes_a_path_added_later),
 		ROW(login_to_one_portal),
 		ROW(several_sessions_to_one_portal),
-		ROW(sessions_have_their_numbers_again_after_a_restart),
-		ROW(also_where_the_first_attempts_were_refused),
-		ROW(also_those_of_a_login_after_a_logout),
-		ROW(the_plane_hears_that_many_log_in),
-		ROW(a_target_that_was_added_by_hand_keeps_its_portals),
-		ROW(who_only_asks_leaves_nothing),
-		ROW(who_knows_a_target_logs_in_without_a_list),
-		ROW(a_failed_login_leaves_nothing),
-		ROW(a_temporary_redirect_counts_for_one_login),
+		ROW(session_ids_survive_a_reboot),
+		ROW(rejected_logins_do_not_consume_session_ids),
+		ROW(session_ids_of_a_second_login_survive_a_reboot),
+		ROW(login_burst_is_reported_to_the_data_plane),
+		ROW(manually_added_target_keeps_its_portals),
+		ROW(one_shot_discovery_stores_nothing),
+		ROW(login_without_discovery_needs_a_portal),
+		ROW(failed_login_leaves_no_session),
+		ROW(temporary_redirect_applies_to_one_login),
 		ROW(a_permanent_redirect_is_kept_while_it_works),
-		ROW(a_redirect_into_another_group_proves_nothing),
-		ROW(redirects_in_circles_are_given_up),
+		ROW(redirect_to_other_portal_group_confirms_no_drain),
+		ROW(redirect_loop_fails_with_eloop),
 		ROW(a_persistent_login_is_stored_though_it_fails),
-		ROW(a_login_that_fails_takes_another_secret),
-		ROW(a_login_on_its_way_begins_anew_with_another_secret),
-		ROW(persistent_sessions_come_back_with_their_isids),
-		ROW(sessions_that_are_there_become_persistent),
+		ROW(failing_login_accepts_new_credentials),
+		ROW(pending_login_restarts_with_new_credentials),
+		ROW(persistent_sessions_keep_isids_after_restart),
+		ROW(existing_sessions_can_be_made_persistent),
 		ROW(a_login_is_stored_once),
-		ROW(logins_at_once_make_one_session),
-		ROW(a_login_that_was_stored_twice_is_made_once),
+		ROW(concurrent_logins_create_one_session),
+		ROW(duplicate_login_record_creates_one_session),
 		ROW(wrong_secrets_are_refused),
-		ROW(logout_takes_everything_away),
+		ROW(logout_removes_sessions_and_maps),
 		ROW(logout_of_the_last_path_needs_force),
-		ROW(logout_wins_over_a_reconnect),
+		ROW(logout_cancels_a_reconnect),
 		ROW(events_come_in_order),
-		ROW(a_forgotten_owner_is_not_called),
-		ROW(the_node_gets_another_name),
-		ROW(the_node_is_changed_by_several_at_once),
-		ROW(the_manager_closes_in_the_middle_of_everything),
+		ROW(reply_is_not_called_after_manager_forget),
+		ROW(node_name_is_normalized_and_stored),
+		ROW(concurrent_chap_change_keeps_new_node_name),
+		ROW(manager_can_close_while_sessions_reconnect),
 	};
 
 	return cmocka_run_group_tests_name("manager", tests, NULL, NULL);

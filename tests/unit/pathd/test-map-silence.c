@@ -14,16 +14,16 @@ struct step {
 	uint32_t after_ms;
 	uint32_t lost;  /* the session that times out; 0: periodic check */
 	bool alone;
-	bool proven;    /* the write drain succeeds and the writes are resent immediately */
+	bool drained;    /* the write drain succeeds and the writes are resent immediately */
 	uint32_t now_ms; /* expected timeout afterwards; base 1000, maximum 30000 */
 };
 
-struct story {
+struct scenario {
 	const char *name;
 	struct step steps[10];
 };
 
-static const struct story stories[] = {
+static const struct scenario scenarios[] = {
 	{ "silence that follows the writes is waited out",
 	  { { 0, 1, false, true, 1000 }, { 1000, 2, false, true, 2000 }, { 2000, 3, false, true, 4000 },
 	    { 4010, 4, false, true, 8000 } } },
@@ -58,23 +58,23 @@ static const struct story stories[] = {
 	    { 1, 0, false, false, 1000 }, { 1, 0, false, false, 1000 } } },
 };
 
-static void check_story(void **state)
+static void check_scenario(void **state)
 {
-	const struct story *story = *state;
-	struct map_silence silence = { 0 };
+	const struct scenario *scenario = *state;
+	struct map_timeout silence = { 0 };
 	uint64_t now_ms = 1000000;
 
-	for (const struct step *step = story->steps; step->now_ms > 0; step++) {
-		const uint32_t before_ms = map_silence_ms(&silence, 1000, 30000);
+	for (const struct step *step = scenario->steps; step->now_ms > 0; step++) {
+		const uint32_t before_ms = map_timeout_current_ms(&silence, 1000, 30000);
 
 		now_ms += step->after_ms;
 		if (step->lost == 0)
-			map_silence_calm_down(&silence, now_ms);
+			map_timeout_decay(&silence, now_ms);
 		else
-			map_silence_on_loss(&silence, step->lost, step->alone, before_ms, now_ms);
-		if (step->proven)
+			map_timeout_on_loss(&silence, step->lost, step->alone, before_ms, now_ms);
+		if (step->drained)
 			silence.again_ms = now_ms;
-		assert_int_equal(map_silence_ms(&silence, 1000, 30000), step->now_ms);
+		assert_int_equal(map_timeout_current_ms(&silence, 1000, 30000), step->now_ms);
 	}
 }
 
@@ -99,28 +99,28 @@ static const struct retry_row retry_rows[] = {
 static void check_retry_row(void **state)
 {
 	const struct retry_row *row = *state;
-	struct map_silence silence = { 0 };
+	struct map_timeout silence = { 0 };
 	const uint64_t start_ms = 1000000;
 
-	map_silence_on_probe(&silence, start_ms - 1000);
-	assert_false(map_silence_on_loss(&silence, 1, row->alone, 1000, start_ms));
+	map_timeout_on_probe(&silence, start_ms - 1000);
+	assert_false(map_timeout_on_loss(&silence, 1, row->alone, 1000, start_ms));
 	if (row->probed_ms != 0)
-		map_silence_on_probe(&silence, start_ms + row->probed_ms);
-	map_silence_on_loss(&silence, row->session_id, row->alone, 1000, start_ms + row->lost_ms);
-	assert_int_equal(map_silence_ms(&silence, 1000, 30000), row->timeout_ms);
+		map_timeout_on_probe(&silence, start_ms + row->probed_ms);
+	map_timeout_on_loss(&silence, row->session_id, row->alone, 1000, start_ms + row->lost_ms);
+	assert_int_equal(map_timeout_current_ms(&silence, 1000, 30000), row->timeout_ms);
 }
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(stories) + ARRAY_SIZE(retry_rows)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(scenarios) + ARRAY_SIZE(retry_rows)] = { 0 };
 
-	for (size_t i = 0; i < ARRAY_SIZE(stories); i++) {
-		tests[i].name = stories[i].name;
-		tests[i].test_func = check_story;
-		tests[i].initial_state = (void *)&stories[i];
+	for (size_t i = 0; i < ARRAY_SIZE(scenarios); i++) {
+		tests[i].name = scenarios[i].name;
+		tests[i].test_func = check_scenario;
+		tests[i].initial_state = (void *)&scenarios[i];
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(retry_rows); i++)
-		tests[ARRAY_SIZE(stories) + i] = (struct CMUnitTest){
+		tests[ARRAY_SIZE(scenarios) + i] = (struct CMUnitTest){
 			.name = retry_rows[i].name,
 			.test_func = check_retry_row,
 			.initial_state = (void *)&retry_rows[i],

@@ -41,12 +41,12 @@ static struct {
 	char log[512]; /* the tables loaded so far */
 	uint64_t disks[8];   /* disk sequence numbers, by minor number */
 	unsigned int replaced; /* minor whose disk is replaced during the next load, or 0 */
-	unsigned int breaks;   /* minor that fails right after the next load, or 0 */
+	unsigned int fails_after_load;   /* minor that fails right after the next load, or 0 */
 	unsigned int used;     /* minor that is used directly, bypassing the map, or 0 */
 	unsigned int hidden;   /* minor with an unidentifiable exclusive user, or 0 */
 	unsigned int mapped;   /* minor that another program's map holds, or 0 */
 	atomic_bool busy;      /* loads and removals block while this is set */
-	atomic_bool hesitates; /* the next fail_if_no_path also blocks while busy is set */
+	atomic_bool delay_fail_message; /* the next fail_if_no_path also blocks while busy is set */
 } kernel = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 static struct dm_table *copy_table(const struct dm_table *table)
@@ -57,7 +57,7 @@ static struct dm_table *copy_table(const struct dm_table *table)
 }
 
 /* Activates a table. As in the kernel, all of its paths start as active. */
-static void take_table(const char *how, const struct dm_table *table)
+static void activate_table(const char *how, const struct dm_table *table)
 {
 	size_t length = strlen(kernel.log);
 
@@ -69,13 +69,13 @@ static void take_table(const char *how, const struct dm_table *table)
 		kernel.log[length++] = (char)('a' + minor(table->paths[i].device) - 1);
 	}
 	snprintf(kernel.log + length, sizeof(kernel.log) - length, "; ");
-	if (kernel.breaks > 0)
-		dm_table_find(kernel.table, makedev(8, kernel.breaks))->active = false;
-	kernel.breaks = 0;
+	if (kernel.fails_after_load > 0)
+		dm_table_find(kernel.table, makedev(8, kernel.fails_after_load))->active = false;
+	kernel.fails_after_load = 0;
 }
 
 /* Checks a table that is loaded but not yet active. Returns 0 or a negative errno. */
-static int refuse(const struct dm_table *table, const struct device_check *check,
+static int check_table(const struct dm_table *table, const struct device_check *check,
 		  struct fault *fault)
 {
 	bool used;
@@ -97,14 +97,14 @@ void device_start(void)
 int device_create(int control_fd, const char *uuid, const char *name, const struct dm_table *table,
 		  const struct device_check *check, struct fault *fault)
 {
-	const int result = refuse(table, check, fault);
+	const int result = check_table(table, check, fault);
 
 	if (result < 0)
 		return result;
 	pthread_mutex_lock(&kernel.lock);
 	snprintf(kernel.name, sizeof(kernel.name), "%s", name);
 	snprintf(kernel.uuid, sizeof(kernel.uuid), "%s", uuid);
-	take_table("create", table);
+	activate_table("create", table);
 	pthread_mutex_unlock(&kernel.lock);
 	return 0;
 }
@@ -116,11 +116,11 @@ int device_load(int control_fd, const char *uuid, const struct dm_table *table, 
 
 	while (kernel.busy)
 		usleep(1000);
-	result = refuse(table, check, fault);
+	result = check_table(table, check, fault);
 	if (result < 0)
 		return result;
 	pthread_mutex_lock(&kernel.lock);
-	take_table("load", table);
+	activate_table("load", table);
 	pthread_mutex_unlock(&kernel.lock);
 	return 0;
 }
@@ -155,7 +155,7 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 	unsigned int high, low;
 
 	/* Delay only the first such message, which the no-path timer sends. */
-	if (strcmp(text, "fail_if_no_path") == 0 && atomic_exchange(&kernel.hesitates, false))
+	if (strcmp(text, "fail_if_no_path") == 0 && atomic_exchange(&kernel.delay_fail_message, false))
 		while (kernel.busy)
 			usleep(1000);
 	pthread_mutex_lock(&kernel.lock);
@@ -167,7 +167,7 @@ int dm_control_message(int fd, const char *uuid, const char *text)
 	return 0;
 }
 
-int dm_control_look(int fd, const char *uuid, const char *name, struct device *out,
+int dm_control_status(int fd, const char *uuid, const char *name, struct device *out,
 		    struct fault *fault)
 {
 	*out = (struct device){ 0 };
@@ -201,7 +201,7 @@ int dm_read(int control_fd, const char *uuid, struct device *out, struct dm_tabl
 }
 
 /* minor of a disk that LVM holds; the kernel still lets a map use it */
-static atomic_uint below_volume;
+static atomic_uint lvm_minor;
 
 bool holder_find(dev_t device, char *text, size_t size)
 {
@@ -214,7 +214,7 @@ bool holder_find(dev_t device, char *text, size_t size)
 	return used;
 }
 
-bool holder_keeps_out(dev_t device, char *text, size_t size)
+bool holder_is_exclusive(dev_t device, char *text, size_t size)
 {
 	bool hidden;
 
@@ -230,7 +230,7 @@ bool holder_is_gone(dev_t device)
 	return false;
 }
 
-bool holder_is_other(dev_t device, uint64_t sequence)
+bool holder_is_other_disk(dev_t device, uint64_t sequence)
 {
 	bool other;
 
@@ -249,7 +249,7 @@ bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), 
 {
 	if (minor(device) == kernel.mapped)
 		return fits(owner, "mpath-1of-another-program");
-	if (minor(device) != atomic_load(&below_volume) || !fits(owner, "LVM-1"))
+	if (minor(device) != atomic_load(&lvm_minor) || !fits(owner, "LVM-1"))
 		return false;
 	snprintf(text, size, "a volume");
 	return true;
@@ -271,11 +271,11 @@ static struct dm_maps *maps;
 static enum plane_no_path no_path; /* passed to dm_maps_publish() */
 static bool holds_io;              /* passed to dm_maps_publish() */
 static bool shared;                /* passed to dm_maps_publish() */
-static uint32_t told_failed; /* last path reported by path_failed() */
+static uint32_t last_failed_path; /* last path reported by path_failed() */
 
 static void on_path_failed(void *owner, uint32_t map_id, uint32_t path_id)
 {
-	told_failed = path_id;
+	last_failed_path = path_id;
 }
 
 
@@ -283,11 +283,11 @@ static void on_users(void *owner, uint32_t map_id, uint32_t open_count)
 {
 }
 
-static void on_word(void *owner, uint32_t map_id)
+static void on_ignored_event(void *owner, uint32_t map_id)
 {
 }
 
-static void on_starved(void *owner, uint32_t map_id, bool starved)
+static void on_no_path(void *owner, uint32_t map_id, bool starved)
 {
 }
 
@@ -314,14 +314,14 @@ static void on_vanished(void *owner, uint32_t map_id)
 
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
-	.starved = on_starved,
-	.expired = on_word,
+	.starved = on_no_path,
+	.expired = on_ignored_event,
 	.users = on_users,
-	.loaded = on_word,
+	.loaded = on_ignored_event,
 	.trouble = on_fault,
 	.shared = on_shared,
 	.kept = on_fault,
-	.removed = on_word,
+	.removed = on_ignored_event,
 	.vanished = on_vanished,
 };
 
@@ -333,7 +333,7 @@ static int set_up(void **state)
 	kernel.used = 0;
 	kernel.mapped = 0;
 	memset(kernel.disks, 0, sizeof(kernel.disks));
-	told_failed = 0;
+	last_failed_path = 0;
 	trouble[0] = '\0';
 	vanished = 0;
 	shared_by[0] = '\0';
@@ -424,7 +424,7 @@ static void expect(const char *log, const char *paths)
 
 /* ---- table loads ---- */
 
-static void a_path_comes_in_when_it_is_found_good(void **state)
+static void path_is_added_once_it_is_usable(void **state)
 {
 	publish("AF");
 	expect("create a; ", "A");
@@ -434,7 +434,7 @@ static void a_path_comes_in_when_it_is_found_good(void **state)
 	expect("load abc; ", "ABC");
 }
 
-static void a_path_in_the_table_comes_back_by_a_message(void **state)
+static void path_in_table_is_reinstated_without_reload(void **state)
 {
 	publish("AA");
 	expect("create ab; ", "AB");
@@ -444,7 +444,7 @@ static void a_path_in_the_table_comes_back_by_a_message(void **state)
 	expect("", "AB");
 }
 
-static void another_load_leaves_out_who_may_answer_wrongly(void **state)
+static void reload_omits_failed_path_unless_session_is_down(void **state)
 {
 	publish("AAA");
 	expect("create abc; ", "ABC");
@@ -454,7 +454,7 @@ static void another_load_leaves_out_who_may_answer_wrongly(void **state)
 	expect("load acd; ", "AcD");
 }
 
-static void a_load_does_not_stop_io_for_what_is_held(void **state)
+static void reload_is_deferred_while_io_is_held(void **state)
 {
 	publish("AA");
 	expect("create ab; ", "AB");
@@ -471,7 +471,7 @@ static void a_load_does_not_stop_io_for_what_is_held(void **state)
 }
 
 /* The kernel cannot open a disk without a session and would reject the whole table. */
-static void a_path_without_a_session_gets_no_place(void **state)
+static void path_without_session_is_not_added(void **state)
 {
 	publish("Af");
 	expect("create a; ", "A");
@@ -481,7 +481,7 @@ static void a_path_without_a_session_gets_no_place(void **state)
 	expect("load abc; ", "ABC");
 }
 
-static void paths_that_come_together_need_two_tables(void **state)
+static void burst_of_new_paths_needs_only_two_loads(void **state)
 {
 	publish("AFFF");
 	run(60);
@@ -493,7 +493,7 @@ static void paths_that_come_together_need_two_tables(void **state)
 	expect("create a; load abcd; ", "ABCD");
 }
 
-static void queued_io_waits_for_one_path_only(void **state)
+static void first_usable_path_is_loaded_without_waiting_for_more(void **state)
 {
 	publish("AFF");
 	expect("create a; ", "A");
@@ -506,14 +506,14 @@ static void queued_io_waits_for_one_path_only(void **state)
 	pthread_mutex_unlock(&kernel.lock);
 }
 
-static void a_number_that_is_another_disk_now_is_left_out(void **state)
+static void reused_device_number_is_not_loaded(void **state)
 {
 	kernel.disks[2] = 7;
 	publish("AA");
 	expect("create a; ", "A");
 }
 
-static void a_disk_replaced_during_the_load_never_comes_into_use(void **state)
+static void disk_replaced_during_load_is_never_activated(void **state)
 {
 	publish("A");
 	expect("create a; ", "A");
@@ -522,14 +522,14 @@ static void a_disk_replaced_during_the_load_never_comes_into_use(void **state)
 	expect("load ab; ", "AB");
 }
 
-static void a_map_is_not_made_of_a_disk_replaced_meanwhile(void **state)
+static void disk_replaced_during_create_is_omitted(void **state)
 {
 	kernel.replaced = 1;
 	publish("AA");
 	expect("create b; ", "B");
 }
 
-static void a_map_whose_only_disk_was_replaced_says_so(void **state)
+static void replacement_of_only_disk_is_reported(void **state)
 {
 	kernel.replaced = 1;
 	publish("A");
@@ -537,7 +537,7 @@ static void a_map_whose_only_disk_was_replaced_says_so(void **state)
 	assert_string_equal(trouble, "map disk has no path that can be used: 8:1 is another disk now");
 }
 
-static void use(unsigned int disk)
+static void set_used_disk(unsigned int disk)
 {
 	pthread_mutex_lock(&kernel.lock);
 	kernel.used = disk;
@@ -545,19 +545,19 @@ static void use(unsigned int disk)
 }
 
 /* Two independent users of the same LUN would corrupt its data. */
-static void a_unit_that_is_used_by_itself_becomes_no_map(void **state)
+static void directly_used_lun_gets_no_map(void **state)
 {
-	use(2);
+	set_used_disk(2);
 	publish("AAA");
 	expect("", ""); /* waits long enough for one retry */
-	use(0);
+	set_used_disk(0);
 	publish("AAAA"); /* a new path triggers a load without the retry delay */
 	expect("create abcd; ", "ABCD");
 }
 
-static void a_unit_that_may_have_two_users_becomes_a_map(void **state)
+static void directly_used_lun_gets_map_if_second_user_is_allowed(void **state)
 {
-	use(2);
+	set_used_disk(2);
 	publish("AAA");
 	expect("", "");
 	assert_string_equal(trouble, "map disk is not made: used "
@@ -565,28 +565,28 @@ static void a_unit_that_may_have_two_users_becomes_a_map(void **state)
 	shared = true;
 	publish("AAA");
 	expect("create ac; ", "AC");
-	use(0);
+	set_used_disk(0);
 }
 
-static void a_map_does_without_a_path_that_is_used_by_itself(void **state)
+static void directly_used_disk_is_not_added_to_map(void **state)
 {
 	publish("A-A");
 	expect("create ac; ", "AC");
-	use(2);
+	set_used_disk(2);
 	publish("AAA");
 	expect("", "AC");
-	use(0);
+	set_used_disk(0);
 	publish("AAAA");
 	expect("load abcd; ", "ABCD");
 }
 
-static void a_map_that_somebody_removed_is_told_of_and_made_again(void **state)
+static void externally_removed_map_is_reported_and_recreated(void **state)
 {
 	publish("A");
 	expect("create a; ", "A");
 	assert_int_equal(vanished, 0);
 	device_remove(-1, kernel.uuid, false, NULL);
-	dm_maps_look(maps, 1, NULL, 0);
+	dm_maps_refresh_users(maps, 1, NULL, 0);
 	expect("create a; ", "A");
 	assert_int_equal(vanished, 1);
 	device_remove(-1, kernel.uuid, false, NULL);
@@ -596,113 +596,113 @@ static void a_map_that_somebody_removed_is_told_of_and_made_again(void **state)
 	assert_int_equal(vanished, 2);
 }
 
-static void a_unit_that_is_used_through_another_disk_becomes_no_map(void **state)
+static void lun_used_through_non_path_disk_gets_no_map(void **state)
 {
-	use(3);
+	set_used_disk(3);
 	publish("AAo");
 	expect("", "");
 	assert_string_equal(trouble, "map disk is not made: used, and shows the same unit "
 				     "(allow-second-user = yes in [map] ends this check)");
-	use(0);
+	set_used_disk(0);
 	publish("AAoA");
 	expect("create abd; ", "ABD");
 }
 
 /* In this case the hint must not suggest allow-second-user. */
-static void a_map_of_before_that_has_the_unit_can_be_taken_over(void **state)
+static void foreign_map_on_lun_suggests_adoption(void **state)
 {
 	kernel.mapped = 3;
-	use(3);
+	set_used_disk(3);
 	publish("AAo");
 	expect("", "");
 	assert_string_equal(trouble, "map disk is not made: used, and shows the same unit "
 				     "(adopt = all in [daemon] takes that map over, with its sessions)");
-	use(0);
+	set_used_disk(0);
 }
 
-static void hide(unsigned int disk)
+static void set_hidden_user(unsigned int disk)
 {
 	pthread_mutex_lock(&kernel.lock);
 	kernel.hidden = disk;
 	pthread_mutex_unlock(&kernel.lock);
 }
 
-static void a_disk_that_lets_nobody_in_is_used(void **state)
+static void exclusively_opened_disk_prevents_map(void **state)
 {
-	hide(3);
+	set_hidden_user(3);
 	publish("AAo");
 	expect("", "");
-	hide(0);
+	set_hidden_user(0);
 	publish("AAoA");
 	expect("create abd; ", "ABD");
 }
 
-static void a_second_user_beside_a_map_is_told_until_he_goes(void **state)
+static void user_of_non_path_disk_is_reported_until_it_closes(void **state)
 {
 	publish("A-o");
 	expect("create a; ", "A");
-	use(3);
+	set_used_disk(3);
 	publish("AAo");
 	expect("load ab; ", "AB");
 	assert_string_equal(shared_by, "used");
-	use(0);
+	set_used_disk(0);
 	for (int i = 0; i < 100 && *shared_by; i++)
 		run(100);
 	assert_string_equal(shared_by, "");
 }
 
-static void a_second_user_who_comes_later_is_seen(void **state)
+static void later_second_user_is_detected(void **state)
 {
 	const dev_t other = makedev(8, 3);
 
 	publish("A");
 	expect("create a; ", "A");
-	use(3);
-	dm_maps_look(maps, 1, &other, 1);
+	set_used_disk(3);
+	dm_maps_refresh_users(maps, 1, &other, 1);
 	expect("", "A");
 	assert_string_equal(shared_by, "used");
-	use(0);
+	set_used_disk(0);
 }
 
-static void a_volume_on_a_disk_of_the_table_is_a_second_user(void **state)
+static void lvm_volume_on_path_is_a_second_user(void **state)
 {
 	publish("AA");
 	expect("create ab; ", "AB");
-	below_volume = 2;
-	dm_maps_look(maps, 1, NULL, 0);
+	lvm_minor = 2;
+	dm_maps_refresh_users(maps, 1, NULL, 0);
 	expect("", "AB");
 	assert_string_equal(shared_by, "a volume");
-	below_volume = 0;
+	lvm_minor = 0;
 	for (int i = 0; i < 100 && *shared_by; i++)
 		run(100);
 	assert_string_equal(shared_by, "");
 }
 
-static void a_second_user_of_a_path_is_told_until_he_goes(void **state)
+static void user_of_path_is_reported_until_it_closes(void **state)
 {
 	publish("A-A");
 	expect("create ac; ", "AC");
-	use(2);
+	set_used_disk(2);
 	publish("AAA");
 	expect("", "AC");
 	assert_string_equal(shared_by, "used");
-	use(0);
+	set_used_disk(0);
 	for (int i = 0; i < 100 && *shared_by; i++)
 		run(100);
 	assert_string_equal(shared_by, "");
 	expect("load abc; ", "ABC");
 }
 
-static void a_second_user_whose_disk_goes_is_told_no_more(void **state)
+static void second_user_is_cleared_when_disk_is_removed(void **state)
 {
 	publish("A-A");
 	expect("create ac; ", "AC");
-	use(2);
+	set_used_disk(2);
 	publish("AAA");
 	expect("", "AC");
 	assert_string_equal(shared_by, "used");
-	dm_maps_forget_device(maps, makedev(8, 2));
-	use(0);
+	dm_maps_device_removed(maps, makedev(8, 2));
+	set_used_disk(0);
 	publish("A-A");
 	for (int i = 0; i < 100 && *shared_by; i++)
 		run(100);
@@ -711,7 +711,7 @@ static void a_second_user_whose_disk_goes_is_told_no_more(void **state)
 
 /* ---- concurrent events ---- */
 
-static void a_path_that_fails_during_a_load_must_be_proven(void **state)
+static void path_that_fails_during_load_stays_failed(void **state)
 {
 	const dev_t first = makedev(8, 1);
 
@@ -722,13 +722,13 @@ static void a_path_that_fails_during_a_load_must_be_proven(void **state)
 	run(100);
 	dm_maps_fail_devices(maps, &first, 1); /* sends a message during the load */
 	run(20);
-	kernel.breaks = 3;
+	kernel.fails_after_load = 3;
 	kernel.busy = false;
 	expect("load abc; ", "aBc");
-	assert_int_equal(told_failed, 3);
+	assert_int_equal(last_failed_path, 3);
 }
 
-static void a_load_that_hangs_keeps_no_other_map_waiting(void **state)
+static void hung_load_does_not_block_other_maps(void **state)
 {
 	publish("A");
 	expect("create a; ", "A");
@@ -740,7 +740,7 @@ static void a_load_that_hangs_keeps_no_other_map_waiting(void **state)
 	kernel.busy = false;
 }
 
-static void a_unit_that_comes_back_waits_for_the_end_of_its_map(void **state)
+static void returning_lun_waits_for_removal_of_old_map(void **state)
 {
 	publish("A");
 	expect("create a; ", "A");
@@ -753,7 +753,7 @@ static void a_unit_that_comes_back_waits_for_the_end_of_its_map(void **state)
 	expect("create b; ", "B");
 }
 
-static bool queues(void)
+static bool is_queueing(void)
 {
 	bool queue;
 
@@ -764,36 +764,36 @@ static bool queues(void)
 }
 
 /* Lets the no-path timeout expire, and leaves its fail_if_no_path message blocked in flight. */
-static void run_out_of_time(void)
+static void expire_no_path_timeout(void)
 {
 	no_path = PLANE_NO_PATH_TIMEOUT;
 	publish("A");
 	expect("create a; ", "A");
 	kernel.busy = true;
-	kernel.hesitates = true;
+	kernel.delay_fail_message = true;
 	publish("F");
 	run(100);
 }
 
-static void a_path_in_the_last_moment_lets_the_map_queue(void **state)
+static void path_recovery_during_timeout_restores_queueing(void **state)
 {
-	run_out_of_time();
+	expire_no_path_timeout();
 	publish("A");
 	run(20);
 	kernel.busy = false;
 	expect("", "A");
-	assert_true(queues());
+	assert_true(is_queueing());
 }
 
-static void a_map_fenced_in_the_last_moment_does_not_queue(void **state)
+static void fence_during_timeout_leaves_queueing_off(void **state)
 {
-	run_out_of_time();
+	expire_no_path_timeout();
 	no_path = PLANE_NO_PATH_FAIL;
 	publish("F");
 	run(20);
 	kernel.busy = false;
 	expect("", "a");
-	assert_false(queues());
+	assert_false(is_queueing());
 }
 
 static void queueing_stops_exactly_at_no_path_timeout(void **state)
@@ -803,9 +803,9 @@ static void queueing_stops_exactly_at_no_path_timeout(void **state)
 	expect("create a; ", "A");
 	publish("F");
 	run(49);
-	assert_true(queues());
+	assert_true(is_queueing());
 	run(1);
-	assert_false(queues());
+	assert_false(is_queueing());
 }
 
 /* Calls dm_maps_may_write() with these sysfs values for the map on top of disk 8:1. */
@@ -827,7 +827,7 @@ static bool may_write(const char *inflight, const char *iostats)
 	return may;
 }
 
-static void writes_above_a_disk_are_counted(void **state)
+static void may_write_is_false_only_with_no_writes_in_flight(void **state)
 {
 	assert_true(may_write("       0        1", "1"));
 	assert_false(may_write("       7        0", "1"));
@@ -840,36 +840,36 @@ static void writes_above_a_disk_are_counted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_path_comes_in_when_it_is_found_good),
-		TEST(a_path_in_the_table_comes_back_by_a_message),
-		TEST(another_load_leaves_out_who_may_answer_wrongly),
-		TEST(a_load_does_not_stop_io_for_what_is_held),
-		TEST(a_path_without_a_session_gets_no_place),
-		TEST(paths_that_come_together_need_two_tables),
-		TEST(queued_io_waits_for_one_path_only),
-		TEST(a_number_that_is_another_disk_now_is_left_out),
-		TEST(a_unit_that_is_used_by_itself_becomes_no_map),
-		TEST(a_unit_that_may_have_two_users_becomes_a_map),
-		TEST(a_map_does_without_a_path_that_is_used_by_itself),
-		TEST(a_map_that_somebody_removed_is_told_of_and_made_again),
-		TEST(a_unit_that_is_used_through_another_disk_becomes_no_map),
-		TEST(a_map_of_before_that_has_the_unit_can_be_taken_over),
-		TEST(a_disk_that_lets_nobody_in_is_used),
-		TEST(a_second_user_beside_a_map_is_told_until_he_goes),
-		TEST(a_second_user_who_comes_later_is_seen),
-		TEST(a_volume_on_a_disk_of_the_table_is_a_second_user),
-		TEST(a_second_user_of_a_path_is_told_until_he_goes),
-		TEST(a_second_user_whose_disk_goes_is_told_no_more),
-		TEST(a_disk_replaced_during_the_load_never_comes_into_use),
-		TEST(a_map_is_not_made_of_a_disk_replaced_meanwhile),
-		TEST(a_map_whose_only_disk_was_replaced_says_so),
-		TEST(a_path_that_fails_during_a_load_must_be_proven),
-		TEST(a_load_that_hangs_keeps_no_other_map_waiting),
-		TEST(a_unit_that_comes_back_waits_for_the_end_of_its_map),
+		TEST(path_is_added_once_it_is_usable),
+		TEST(path_in_table_is_reinstated_without_reload),
+		TEST(reload_omits_failed_path_unless_session_is_down),
+		TEST(reload_is_deferred_while_io_is_held),
+		TEST(path_without_session_is_not_added),
+		TEST(burst_of_new_paths_needs_only_two_loads),
+		TEST(first_usable_path_is_loaded_without_waiting_for_more),
+		TEST(reused_device_number_is_not_loaded),
+		TEST(directly_used_lun_gets_no_map),
+		TEST(directly_used_lun_gets_map_if_second_user_is_allowed),
+		TEST(directly_used_disk_is_not_added_to_map),
+		TEST(externally_removed_map_is_reported_and_recreated),
+		TEST(lun_used_through_non_path_disk_gets_no_map),
+		TEST(foreign_map_on_lun_suggests_adoption),
+		TEST(exclusively_opened_disk_prevents_map),
+		TEST(user_of_non_path_disk_is_reported_until_it_closes),
+		TEST(later_second_user_is_detected),
+		TEST(lvm_volume_on_path_is_a_second_user),
+		TEST(user_of_path_is_reported_until_it_closes),
+		TEST(second_user_is_cleared_when_disk_is_removed),
+		TEST(disk_replaced_during_load_is_never_activated),
+		TEST(disk_replaced_during_create_is_omitted),
+		TEST(replacement_of_only_disk_is_reported),
+		TEST(path_that_fails_during_load_stays_failed),
+		TEST(hung_load_does_not_block_other_maps),
+		TEST(returning_lun_waits_for_removal_of_old_map),
 		TEST(queueing_stops_exactly_at_no_path_timeout),
-		TEST(a_path_in_the_last_moment_lets_the_map_queue),
-		TEST(a_map_fenced_in_the_last_moment_does_not_queue),
-		cmocka_unit_test(writes_above_a_disk_are_counted),
+		TEST(path_recovery_during_timeout_restores_queueing),
+		TEST(fence_during_timeout_leaves_queueing_off),
+		cmocka_unit_test(may_write_is_false_only_with_no_writes_in_flight),
 	};
 
 	return cmocka_run_group_tests_name("maps", tests, NULL, NULL);

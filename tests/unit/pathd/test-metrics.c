@@ -32,7 +32,7 @@ static bool ends_with(const char *text, const char *end)
 }
 
 /* Scrapers need the lines of a metric to be adjacent, and promtool warns about wrong suffixes. */
-static void names_are_in_order_and_end_in_their_unit(void **state)
+static void metric_names_are_sorted_and_have_correct_suffix(void **state)
 {
 	const struct metric *metric, *before = NULL;
 
@@ -82,7 +82,7 @@ static void check_labels(const struct idl_type *type, const struct metric_label 
 			follow(type, labels[i].member);
 }
 
-static void the_interface_has_all_that_is_told(void **state)
+static void every_metric_member_exists_in_interface(void **state)
 {
 	struct fault fault = { 0 };
 	const struct metric *metric;
@@ -170,7 +170,7 @@ static const struct text_row text_rows[] = {
 static void check_text(void **state)
 {
 	const struct text_row *row = *state;
-	struct metric_answers answers = { 0 };
+	struct metric_replies answers = { 0 };
 	cleanup(freep) char *text = NULL;
 	size_t length;
 	FILE *out = open_memstream(&text, &length);
@@ -206,11 +206,11 @@ static const struct {
 	{ "", 400 },
 };
 
-static void requests_are_judged(void **state)
+static void requests_get_expected_http_status(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(request_rows); i++) {
 		const char *head = request_rows[i].head;
-		const int status = http_judge(head, strlen(head));
+		const int status = http_request_status(head, strlen(head));
 
 		if (status != request_rows[i].status)
 			fail_msg("%s: %d, not %d", head, status, request_rows[i].status);
@@ -225,7 +225,7 @@ static char *two_lines(void *owner)
 
 struct exchange {
 	int result;
-	unsigned int made; /* number of bodies generated */
+	unsigned int bodies; /* number of bodies generated */
 	char answer[1024];
 };
 
@@ -242,7 +242,7 @@ static struct exchange exchange(const char *request, int timeout_ms)
 		assert_int_equal(write(ends[0], request, strlen(request)), strlen(request));
 		shutdown(ends[0], SHUT_WR);
 	}
-	out.result = http_serve(ends[1], timeout_ms, two_lines, &out.made);
+	out.result = http_serve(ends[1], timeout_ms, two_lines, &out.bodies);
 	close(ends[1]);
 	while ((count = read(ends[0], out.answer + length, sizeof(out.answer) - 1 - length)) > 0)
 		length += (size_t)count;
@@ -250,7 +250,7 @@ static struct exchange exchange(const char *request, int timeout_ms)
 	return out;
 }
 
-static void a_request_gets_the_text(void **state)
+static void get_returns_body_and_head_only_headers(void **state)
 {
 	const struct exchange got = exchange("GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n", 60000);
 	const struct exchange head = exchange("HEAD /metrics HTTP/1.1\r\n\r\n", 60000);
@@ -263,7 +263,7 @@ static void a_request_gets_the_text(void **state)
 	assert_true(ends_with(head.answer, "\r\n\r\n"));
 }
 
-static void others_are_told_what_is_wrong(void **state)
+static void invalid_requests_get_http_errors(void **state)
 {
 	const struct exchange posted = exchange("POST /metrics HTTP/1.1\r\n\r\n", 60000);
 	char endless[HTTP_HEAD_MAX + 1];
@@ -271,14 +271,14 @@ static void others_are_told_what_is_wrong(void **state)
 
 	assert_non_null(strstr(posted.answer, " 405 "));
 	assert_non_null(strstr(posted.answer, "\r\nAllow: GET, HEAD\r\n"));
-	assert_int_equal(posted.made, 0);
+	assert_int_equal(posted.bodies, 0);
 	memset(endless, 'a', HTTP_HEAD_MAX);
 	endless[HTTP_HEAD_MAX] = '\0';
 	got = exchange(endless, 60000);
 	assert_non_null(strstr(got.answer, " 431 "));
 }
 
-static void nobody_is_waited_for_for_ever(void **state)
+static void idle_or_truncated_request_fails(void **state)
 {
 	assert_int_equal(exchange(NULL, 20).result, -ETIMEDOUT);
 	assert_int_equal(exchange("GET /metrics HTT", 60000).result, -ENOTCONN);
@@ -286,7 +286,7 @@ static void nobody_is_waited_for_for_ever(void **state)
 
 /* ---- the program ---- */
 
-static const struct fake_answer well[] = {
+static const struct fake_reply healthy_replies[] = {
 	{ "GetStatus",
 	  "{\"parameters\":{\"version\":\"1\",\"plane\":\"engine\",\"login_failures\":["
 	  "{\"cause\":\"timed-out\",\"count\":2}]}}" },
@@ -300,7 +300,7 @@ static const struct fake_answer well[] = {
 	{ "ListFences", "{\"parameters\":{\"fences\":[]}}" },
 	{ 0 },
 };
-static const struct fake_answer refusing[] = {
+static const struct fake_reply denied_replies[] = {
 	{ "ListFences",
 	  "{\"error\":\"org.pathd.PermissionDenied\",\"parameters\":{\"reason\":\"not you\"}}" },
 	{ "", "{\"parameters\":{}}" },
@@ -328,58 +328,58 @@ static struct run run(const char *first, const char *second)
 	return run;
 }
 
-static void all_is_asked_for_and_told(void **state)
+static void metrics_are_queried_and_printed(void **state)
 {
-	struct fake_pathd *daemon = fake_pathd_start(well);
-	const struct run told = run(NULL, NULL), checked = run("--check", NULL);
+	struct fake_pathd *daemon = fake_pathd_start(healthy_replies);
+	const struct run printed = run(NULL, NULL), checked = run("--check", NULL);
 
 	free(fake_pathd_stop(daemon));
-	assert_int_equal(told.status, 0);
-	assert_non_null(strstr(told.out, "\npathd_up 1\n"));
-	assert_non_null(strstr(told.out, "\npathd_login_failures_total{cause=\"timed-out\"} 2\n"));
-	assert_non_null(strstr(told.out,
+	assert_int_equal(printed.status, 0);
+	assert_non_null(strstr(printed.out, "\npathd_up 1\n"));
+	assert_non_null(strstr(printed.out, "\npathd_login_failures_total{cause=\"timed-out\"} 2\n"));
+	assert_non_null(strstr(printed.out,
 			       "\npathd_path_failures_total{map=\"m\",target=\"\",portal=\"\","
 			       "from=\"eth1\",lun=\"1\"} 9\n"));
 	assert_int_equal(checked.status, 0);
 	assert_string_equal(checked.out, "");
 }
 
-static bool asks_for_latency(const char *option)
+static bool requests_latency(const char *option)
 {
-	struct fake_pathd *daemon = fake_pathd_start(well);
-	const struct run told = run(option, NULL);
+	struct fake_pathd *daemon = fake_pathd_start(healthy_replies);
+	const struct run printed = run(option, NULL);
 	cleanup(freep) char *calls = fake_pathd_stop(daemon);
 
-	assert_int_equal(told.status, 0);
+	assert_int_equal(printed.status, 0);
 	return strstr(calls, "\"latency\":true") != NULL;
 }
 
-static void histograms_can_be_left_out(void **state)
+static void no_histograms_option_skips_latency_query(void **state)
 {
-	assert_true(asks_for_latency(NULL));
-	assert_false(asks_for_latency("--no-histograms"));
+	assert_true(requests_latency(NULL));
+	assert_false(requests_latency("--no-histograms"));
 }
 
 /* Partial output would look as if maps had disappeared. */
-static void a_refusal_leaves_nothing_but_that(void **state)
+static void daemon_error_prints_only_pathd_up_0(void **state)
 {
 	static const char alone[] =
 		"# HELP pathd_up 1 if pathd answers.\n# TYPE pathd_up gauge\npathd_up 0\n";
-	struct fake_pathd *daemon = fake_pathd_start(refusing);
-	const struct run told = run(NULL, NULL);
+	struct fake_pathd *daemon = fake_pathd_start(denied_replies);
+	const struct run printed = run(NULL, NULL);
 	struct run gone;
 
 	free(fake_pathd_stop(daemon));
 	gone = run("--check", NULL);
-	assert_int_equal(told.status, 1);
-	assert_string_equal(told.out, alone);
-	assert_string_equal(told.errors, "pathd-metrics: not you\n");
+	assert_int_equal(printed.status, 1);
+	assert_string_equal(printed.out, alone);
+	assert_string_equal(printed.errors, "pathd-metrics: not you\n");
 	assert_int_equal(gone.status, 1);
 	assert_string_equal(gone.out, "");
 	assert_string_not_equal(gone.errors, "");
 }
 
-static void a_scraper_hears_it_over_its_connection(void **state)
+static void scrape_without_daemon_returns_200_and_exits_0(void **state)
 {
 	static const char request[] = "GET /metrics HTTP/1.1\r\n\r\n";
 	char *arguments[] = { "pathd-metrics", NULL };
@@ -399,14 +399,14 @@ static void a_scraper_hears_it_over_its_connection(void **state)
 	close(ends[1]);
 }
 
-static void a_file_has_the_whole_text(void **state)
+static void textfile_contains_complete_output(void **state)
 {
-	struct fake_pathd *daemon = fake_pathd_start(well);
+	struct fake_pathd *daemon = fake_pathd_start(healthy_replies);
 	char path[128], found[8192] = "";
 	struct run written, refused;
 	FILE *file;
 
-	snprintf(path, sizeof(path), "%s/pathd.prom", fake_pathd_folder(daemon));
+	snprintf(path, sizeof(path), "%s/pathd.prom", fake_pathd_dir(daemon));
 	written = run("--textfile", path);
 	file = fopen(path, "r");
 	assert_non_null(file);
@@ -426,11 +426,11 @@ static void a_file_has_the_whole_text(void **state)
 
 static void only_a_regular_file_is_replaced(void **state)
 {
-	struct fake_pathd *daemon = fake_pathd_start(well);
+	struct fake_pathd *daemon = fake_pathd_start(healthy_replies);
 	char path[128];
 	struct run refused;
 
-	snprintf(path, sizeof(path), "%s/stdout", fake_pathd_folder(daemon));
+	snprintf(path, sizeof(path), "%s/stdout", fake_pathd_dir(daemon));
 	assert_int_equal(symlink("/proc/self/fd/1", path), 0);
 	refused = run("--textfile", path);
 	unlink(path);
@@ -450,17 +450,17 @@ static void wrong_arguments_are_refused(void **state)
 int main(void)
 {
 	static const struct CMUnitTest others[] = {
-		cmocka_unit_test(names_are_in_order_and_end_in_their_unit),
-		cmocka_unit_test(the_interface_has_all_that_is_told),
-		cmocka_unit_test(requests_are_judged),
-		cmocka_unit_test(a_request_gets_the_text),
-		cmocka_unit_test(others_are_told_what_is_wrong),
-		cmocka_unit_test(nobody_is_waited_for_for_ever),
-		cmocka_unit_test(all_is_asked_for_and_told),
-		cmocka_unit_test(histograms_can_be_left_out),
-		cmocka_unit_test(a_refusal_leaves_nothing_but_that),
-		cmocka_unit_test(a_scraper_hears_it_over_its_connection),
-		cmocka_unit_test(a_file_has_the_whole_text),
+		cmocka_unit_test(metric_names_are_sorted_and_have_correct_suffix),
+		cmocka_unit_test(every_metric_member_exists_in_interface),
+		cmocka_unit_test(requests_get_expected_http_status),
+		cmocka_unit_test(get_returns_body_and_head_only_headers),
+		cmocka_unit_test(invalid_requests_get_http_errors),
+		cmocka_unit_test(idle_or_truncated_request_fails),
+		cmocka_unit_test(metrics_are_queried_and_printed),
+		cmocka_unit_test(no_histograms_option_skips_latency_query),
+		cmocka_unit_test(daemon_error_prints_only_pathd_up_0),
+		cmocka_unit_test(scrape_without_daemon_returns_200_and_exits_0),
+		cmocka_unit_test(textfile_contains_complete_output),
 		cmocka_unit_test(only_a_regular_file_is_replaced),
 		cmocka_unit_test(wrong_arguments_are_refused),
 	};

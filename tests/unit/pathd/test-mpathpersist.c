@@ -40,7 +40,7 @@
 			"{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":false,\"fault\":" \
 			"{\"what\":\"data\",\"reason\":\"no\",\"code\":" code "}}]}}"              \
 	}
-#define UNIT(rest)                                                              \
+#define RESERVATION(rest)                                                              \
 	{                                                                       \
 		"List", "{\"parameters\":{\"reservations\":[{\"map\":\"data\"," \
 			"\"state\":\"joined\",\"generation\":26," rest "}]}}"   \
@@ -52,7 +52,7 @@
 struct row {
 	const char *name;
 	const char *line;
-	struct fake_answer answers[FAKE_ANSWERS_MAX];
+	struct fake_reply answers[FAKE_REPLIES_MAX];
 	enum persist_status status;
 	const char *out;
 	const char *calls; /* substring of the daemon calls; "": no call is made */
@@ -154,7 +154,7 @@ static const struct row rows[] = {
 	{ "each registration is a line",
 	  "-i -k -d data",
 	  { DONE,
-	    UNIT("\"type\":\"none\",\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
+	    RESERVATION("\"type\":\"none\",\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
 		 "{\"key\":\"000000001a2b0003\",\"registrations\":1}]") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, \t3 registered reservation keys follow:\n"
@@ -162,27 +162,27 @@ static const struct row rows[] = {
 	  "{\"action\":\"verify\",\"map\":\"data\"}" },
 	{ "no key, read by a node that has none",
 	  "--in --read-keys data",
-	  { FAILS("126"), UNIT("\"type\":\"none\",\"keys\":[]") },
+	  { FAILS("126"), RESERVATION("\"type\":\"none\",\"keys\":[]") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, \t0 registered reservation key.\n",
 	  "verify" },
 	{ "a reservation that one node holds",
 	  "-i -r data",
-	  { DONE, UNIT("\"type\":\"write-exclusive-registrants\",\"holder\":\"" OWN "\"") },
+	  { DONE, RESERVATION("\"type\":\"write-exclusive-registrants\",\"holder\":\"" OWN "\"") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, Reservation follows:\n   Key = 0xaabbccccbbaa0001\n"
 	  "  scope = LU_SCOPE, type = Write Exclusive, registrants only\n",
 	  "verify" },
 	{ "a reservation that all hold",
 	  "-i -r data",
-	  { DONE, UNIT("\"type\":\"write-exclusive-all-registrants\",\"holder\":\"\"") },
+	  { DONE, RESERVATION("\"type\":\"write-exclusive-all-registrants\",\"holder\":\"\"") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, Reservation follows:\n   Key = 0x0\n"
 	  "  scope = LU_SCOPE, type = Write Exclusive, all registrants\n",
 	  "verify" },
 	{ "no reservation",
 	  "-ir data",
-	  { DONE, UNIT("\"type\":\"none\",\"holder\":\"\"") },
+	  { DONE, RESERVATION("\"type\":\"none\",\"holder\":\"\"") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, there is NO reservation held \n",
 	  "verify" },
@@ -194,7 +194,7 @@ static const struct row rows[] = {
 	  "verify" },
 	{ "a reservation that was not read is not \"none\"",
 	  "-i -r data",
-	  { DONE, UNIT("\"type\":\"\",\"holder\":\"\"") },
+	  { DONE, RESERVATION("\"type\":\"\",\"holder\":\"\"") },
 	  PERSIST_NOT_READY,
 	  "",
 	  "verify" },
@@ -242,7 +242,7 @@ static void check_row(void **state)
 /* LIO's response to REPORT CAPABILITIES. */
 static const uint8_t capabilities[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
 
-static void units_answers_are_printed(void **state)
+static void capabilities_and_full_status_are_printed(void **state)
 {
 	uint8_t status[8 + 24 + 48] = { [3] = 7, [7] = 24 + 48 };
 	uint8_t *one = status + 8;
@@ -276,29 +276,29 @@ static void units_answers_are_printed(void **state)
 }
 
 /* Any existing block device serves as the map's device. */
-static void a_device_is_found_among_the_maps(void **state)
+static void device_number_resolves_to_map(void **state)
 {
-	DIR *folder = opendir("/sys/dev/block");
+	DIR *dir = opendir("/sys/dev/block");
 	struct dirent *entry = NULL;
 	unsigned int numbers[2] = { 0 };
 	char link[300];
 	char target[256] = "";
 	char answer[600];
-	struct fake_answer answers[] = { { "ListMaps", answer }, { 0 } };
+	struct fake_reply answers[] = { { "ListMaps", answer }, { 0 } };
 	char map[MAP_NAME_SIZE] = "";
 	struct fault fault = { 0 };
 	struct fake_pathd *daemon;
 
-	while (folder && (entry = readdir(folder)) && *entry->d_name == '.')
+	while (dir && (entry = readdir(dir)) && *entry->d_name == '.')
 		;
 	if (!entry) {
-		if (folder)
-			closedir(folder);
+		if (dir)
+			closedir(dir);
 		skip();
 	}
 	assert_int_equal(sscanf(entry->d_name, "%u:%u", &numbers[0], &numbers[1]), 2);
 	snprintf(link, sizeof(link), "/sys/dev/block/%s", entry->d_name);
-	closedir(folder);
+	closedir(dir);
 	assert_true(readlink(link, target, sizeof(target) - 1) > 0);
 	snprintf(answer, sizeof(answer),
 		 "{\"parameters\":{\"maps\":[{\"name\":\"a\",\"device\":\"\"},"
@@ -321,8 +321,8 @@ static void a_device_is_found_among_the_maps(void **state)
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
-		cmocka_unit_test(units_answers_are_printed),
-		cmocka_unit_test(a_device_is_found_among_the_maps),
+		cmocka_unit_test(capabilities_and_full_status_are_printed),
+		cmocka_unit_test(device_number_resolves_to_map),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

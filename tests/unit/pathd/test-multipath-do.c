@@ -33,7 +33,7 @@
 struct row {
 	const char *name;
 	const char *line;
-	const char *said;   /* stdout and stderr combined, or multipathd's reply */
+	const char *output;   /* stdout and stderr combined, or multipathd's reply */
 	const char *call;   /* call expected besides the listings; NULL: none */
 	const char *answer; /* pathd's reply to that call; NULL: OK */
 	int status;         /* exit status of multipath */
@@ -41,83 +41,83 @@ struct row {
 
 static const struct row rows[] = {
 	/* multipathd commands */
-	{ "a known path is there already", "multipathd add path /dev/sdb", .said = "ok\n" },
-	{ "a new disk brings its unit's map", "multipathd add path sdf", .said = "ok\n",
+	{ "a known path is there already", "multipathd add path /dev/sdb", .output = "ok\n" },
+	{ "a new disk brings its unit's map", "multipathd add path sdf", .output = "ok\n",
 	  .call = "AttachUnit\",\"parameters\":{\"target\":\"iqn.2026-01.org.example:vol0\","
 		  "\"lun\":300," },
 	{ "a disk that is none of ours stays alone", "multipathd add path sdz",
-	  .said = "blacklisted\n" },
-	{ "a path is failed", "multipathd fail path sdb", .said = "ok\n",
+	  .output = "blacklisted\n" },
+	{ "a path is failed", "multipathd fail path sdb", .output = "ok\n",
 	  .call = "FailPath\",\"parameters\":{\"path\":\"1:1\"}" },
 	{ "the last path is not", "multipathd fail path sdb", .call = "FailPath", .answer = BUSY,
-	  .said = "fail\nmap or partition in use\n" },
-	{ "a path comes back", "multipathd reinstate path sdb", .said = "ok\n",
+	  .output = "fail\nmap or partition in use\n" },
+	{ "a path comes back", "multipathd reinstate path sdb", .output = "ok\n",
 	  .call = "ReinstatePath\",\"parameters\":{\"path\":\"1:1\"}" },
-	{ "a disk that was deleted needs no more", "multipathd del path sdb", .said = "ok\n" },
-	{ "XenServer takes a map away", "multipathd remove map " WWID, .said = "ok\n",
+	{ "a disk that was deleted needs no more", "multipathd del path sdb", .output = "ok\n" },
+	{ "XenServer takes a map away", "multipathd remove map " WWID, .output = "ok\n",
 	  .call = "RemoveMap\",\"parameters\":{\"map\":\"data\"}" },
 	{ "but not one in use", "multipathd del map data", .call = "RemoveMap", .answer = BUSY,
-	  .said = "fail\nmap or partition in use\n" },
+	  .output = "fail\nmap or partition in use\n" },
 	{ "nor one that is not there", "multipathd del map nothing",
-	  .said = "fail\ndevice not found\n" },
+	  .output = "fail\ndevice not found\n" },
 	{ "a resize asks the sessions of the map's paths", "multipathd resize map /dev/dm-3",
-	  .said = "ok\n", .call = "Rescan\",\"parameters\":{\"session\":3}" },
-	{ "a reconfiguration harms nobody", "multipathd reconfigure", .said = "ok\n" },
-	{ "I/O without a path fails now", "multipathd disablequeueing map data", .said = "ok\n",
+	  .output = "ok\n", .call = "Rescan\",\"parameters\":{\"session\":3}" },
+	{ "a reconfiguration harms nobody", "multipathd reconfigure", .output = "ok\n" },
+	{ "I/O without a path fails now", "multipathd disablequeueing map data", .output = "ok\n",
 	  .call = "SetMap\",\"parameters\":{\"map\":\"data\",\"queueing\":false}" },
-	{ "and waits again", "multipathd restorequeueing map data", .said = "ok\n",
+	{ "and waits again", "multipathd restorequeueing map data", .output = "ok\n",
 	  .call = "\"queueing\":true" },
 
-	{ "on all maps", "multipathd disablequeueing maps", .said = "ok\n",
+	{ "on all maps", "multipathd disablequeueing maps", .output = "ok\n",
 	  .call = "SetMap\",\"parameters\":{\"map\":\"" OTHER_WWID "\",\"queueing\":false}" },
 	{ "a machine that goes down has it queue", "multipathd forcequeueing daemon",
-	  .said = "ok\n" },
+	  .output = "ok\n" },
 
 	/* the multipath program */
-	{ "names alone", "multipath -l -v1", .said = "data\n" OTHER_WWID "\n" },
+	{ "names alone", "multipath -l -v1", .output = "data\n" OTHER_WWID "\n" },
 	{ "one map, not checked", "multipath -l " OTHER_WWID,
-	  .said = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
+	  .output = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
 			     "`-+- policy='service-time 0' prio=0 status=enabled\n"
 			     "  `- #:#:#:# - #:# failed undef running\n" },
 	{ "the same checked", "multipath -ll " OTHER_WWID,
-	  .said = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
+	  .output = OTHER_WWID " undef EXAMPLE,DISK\nsize=1.5G features='0' hwhandler='0' wp=ro\n"
 			     "`-+- policy='service-time 0' prio=0 status=enabled\n"
 			     "  `- #:#:#:# - #:# failed faulty running\n" },
-	{ "os-brick asks for the map of a disk", "multipath -l -v1 /dev/sdc", .said = "data\n" },
-	{ "a map that is not there is not shown", "multipath -ll nothing", .said = "" },
-	{ "Trident waits for a usable path", "multipath -C dm-3", .said = "" },
+	{ "os-brick asks for the map of a disk", "multipath -l -v1 /dev/sdc", .output = "data\n" },
+	{ "a map that is not there is not shown", "multipath -ll nothing", .output = "" },
+	{ "Trident waits for a usable path", "multipath -C dm-3", .output = "" },
 	{ "and hears that there is none", "multipath -C " OTHER_WWID,
-	  .said = OTHER_WWID ": no usable paths found\n", .status = 1 },
-	{ "a path is one", "multipath -c /dev/sdb", .said = "DM_MULTIPATH_DEVICE_PATH=\"1\"\n" },
+	  .output = OTHER_WWID ": no usable paths found\n", .status = 1 },
+	{ "a path is one", "multipath -c /dev/sdb", .output = "DM_MULTIPATH_DEVICE_PATH=\"1\"\n" },
 	{ "so is one whose map is being made", "multipath -c /dev/sde",
-	  .said = "DM_MULTIPATH_DEVICE_PATH=\"1\"\n" },
+	  .output = "DM_MULTIPATH_DEVICE_PATH=\"1\"\n" },
 	{ "another disk is none", "multipath -c /dev/sdz",
-	  .said = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
-	{ "a map is removed", "multipath -f /dev/dm-3", .said = "", .call = "RemoveMap" },
+	  .output = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
+	{ "a map is removed", "multipath -f /dev/dm-3", .output = "", .call = "RemoveMap" },
 	{ "LXD tries again while it is in use", "multipath -f data", .call = "RemoveMap",
-	  .answer = BUSY, .said = "data: map in use\n", .status = 1 },
+	  .answer = BUSY, .output = "data: map in use\n", .status = 1 },
 	{ "Trident knows that it is gone", "multipath -f /dev/dm-7",
-	  .said = "'/dev/dm-7' is not a valid argument\n", .status = 1 },
-	{ "-f wants a name", "multipath -f -v0", .said = NULL, .status = 1 },
+	  .output = "'/dev/dm-7' is not a valid argument\n", .status = 1 },
+	{ "-f wants a name", "multipath -f -v0", .output = NULL, .status = 1 },
 	{ "one that another call removes is gone, too", "multipath -f data", .call = "RemoveMap",
-	  .answer = GONE, .said = "'data' is not a valid argument\n", .status = 1 },
-	{ "a known map need not be made", "multipath data", .said = "" },
-	{ "Trident has one reloaded that is to grow", "multipath -r data", .said = "",
+	  .answer = GONE, .output = "'data' is not a valid argument\n", .status = 1 },
+	{ "a known map need not be made", "multipath data", .output = "" },
+	{ "Trident has one reloaded that is to grow", "multipath -r data", .output = "",
 	  .call = "Rescan\",\"parameters\":{\"session\":3}" },
-	{ "so it is by one of its disks", "multipath -r /dev/sdb", .said = "",
+	{ "so it is by one of its disks", "multipath -r /dev/sdb", .output = "",
 	  .call = "Rescan\",\"parameters\":{\"session\":3}" },
-	{ "all targets are asked for new units", "multipath", .said = "",
+	{ "all targets are asked for new units", "multipath", .output = "",
 	  .call = "Rescan\",\"parameters\":{\"everything\":true}" },
-	{ "a dry run asks nobody", "multipath -d -v1", .said = "data\n" OTHER_WWID "\n" },
-	{ "os-brick adds a WWID", "multipath -a 3600a", .said = "wwid '3600a' added\n" },
-	{ "once more is no error", "multipath -a 3600a", .said = "wwid '3600a' added\n" },
-	{ "that of a disk", "multipath -a /dev/sdb", .said = "wwid '" WWID "' added\n" },
-	{ "gobrick removes it", "multipath -w 3600a", .said = "wwid '3600a' removed\n" },
+	{ "a dry run asks nobody", "multipath -d -v1", .output = "data\n" OTHER_WWID "\n" },
+	{ "os-brick adds a WWID", "multipath -a 3600a", .output = "wwid '3600a' added\n" },
+	{ "once more is no error", "multipath -a 3600a", .output = "wwid '3600a' added\n" },
+	{ "that of a disk", "multipath -a /dev/sdb", .output = "wwid '" WWID "' added\n" },
+	{ "gobrick removes it", "multipath -w 3600a", .output = "wwid '3600a' removed\n" },
 	{ "once more is no error either", "multipath -w 3600a",
-	  .said = "wwid '3600a' not in wwids file\n" },
-	{ "the list is made anew", "multipath -W", .said = "successfully reset wwids\n" },
+	  .output = "wwid '3600a' not in wwids file\n" },
+	{ "the list is made anew", "multipath -W", .output = "successfully reset wwids\n" },
 	{ "udev's rules are not held up", "multipath -u sdb",
-	  .said = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
+	  .output = "DM_MULTIPATH_DEVICE_PATH=\"0\"\n", .status = 1 },
 };
 
 static int run_program(const char *line, FILE *out)
@@ -138,30 +138,30 @@ static int run_program(const char *line, FILE *out)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_answer answers[7] = { { row->call ? row->call : "nothing",
+	struct fake_reply answers[7] = { { row->call ? row->call : "nothing",
 					    row->answer ? row->answer : OK } };
 	const char *daemon_line = strstr(row->line, "multipathd ");
 	struct fake_pathd *daemon;
-	char *said = NULL;
+	char *output = NULL;
 	size_t length;
 	char *calls;
 	int status = 0;
 
-	answers[1] = (struct fake_answer){ "Rescan", OK };
-	answers[2] = (struct fake_answer){ "SetMap", OK };
+	answers[1] = (struct fake_reply){ "Rescan", OK };
+	answers[2] = (struct fake_reply){ "SetMap", OK };
 	multipath_fixture_add(answers, 3);
 	daemon = fake_pathd_start(answers);
 	if (daemon_line) {
-		said = command_answer(daemon_line + strlen("multipathd "), true, pathd_socket());
+		output = command_reply(daemon_line + strlen("multipathd "), true, pathd_socket());
 	} else {
-		FILE *out = open_memstream(&said, &length);
+		FILE *out = open_memstream(&output, &length);
 
 		status = run_program(row->line, out);
 		fclose(out);
 	}
 	calls = fake_pathd_stop(daemon);
-	if (row->said)
-		assert_string_equal(said, row->said);
+	if (row->output)
+		assert_string_equal(output, row->output);
 	assert_int_equal(status, row->status);
 	if (row->call)
 		assert_non_null(strstr(calls, row->call));
@@ -170,21 +170,21 @@ static void check_row(void **state)
 			strstr(strstr(calls, "ListSessions") ? strstr(calls, "ListSessions") : "",
 			       "\"method\""));
 	free(calls);
-	free(said);
+	free(output);
 }
 
-static void only_root_may_change(void **state)
+static void changes_require_root(void **state)
 {
-	char *answer = command_answer("del map data", false, "/nowhere/pathd.sock");
+	char *answer = command_reply("del map data", false, "/nowhere/pathd.sock");
 
 	assert_string_equal(answer, "fail\npermission deny: need to be root\n");
 	free(answer);
 }
 
-static void a_path_that_was_taken_away_comes_back(void **state)
+static void add_path_reinstates_manually_failed_path(void **state)
 {
 	static const char up[] = "\"state\":\"up\"";
-	struct fake_answer answers[5] = { { "ReinstatePath", OK } };
+	struct fake_reply answers[5] = { { "ReinstatePath", OK } };
 	struct fake_pathd *daemon;
 	char text[2048];
 	char *calls, *answer;
@@ -196,7 +196,7 @@ static void a_path_that_was_taken_away_comes_back(void **state)
 		 (int)(at - answers[2].answer), answers[2].answer, at + strlen(up));
 	answers[2].answer = text;
 	daemon = fake_pathd_start(answers);
-	answer = command_answer("add path sdb", true, pathd_socket());
+	answer = command_reply("add path sdb", true, pathd_socket());
 	calls = fake_pathd_stop(daemon);
 	assert_string_equal(answer, "ok\n");
 	assert_non_null(strstr(calls, "ReinstatePath\",\"parameters\":{\"path\":\"1:1\"}"));
@@ -204,21 +204,21 @@ static void a_path_that_was_taken_away_comes_back(void **state)
 	free(answer);
 }
 
-static char folder[] = "/tmp/pathd-multipath-XXXXXX";
+static char dir[] = "/tmp/pathd-multipath-XXXXXX";
 
 /*
  * Creates a fake sysfs with one disk. Its LUN is 300 in flat space addressing, 16684 to the kernel.
  */
-static int make_folder(void **state)
+static int make_sysfs(void **state)
 {
-	if (!mkdtemp(folder) || chdir(folder) < 0 || mkdir("class", 0700) < 0 ||
+	if (!mkdtemp(dir) || chdir(dir) < 0 || mkdir("class", 0700) < 0 ||
 	    mkdir("class/block", 0700) < 0 || mkdir("class/block/sdf", 0700) < 0 ||
 	    symlink("../../../7:0:0:16684", "class/block/sdf/device") < 0)
 		return -1;
-	return setenv("MULTIPATH_FOLDER", folder, 1) + setenv("PATHD_SYSFS", folder, 1);
+	return setenv("MULTIPATH_FOLDER", dir, 1) + setenv("PATHD_SYSFS", dir, 1);
 }
 
-static int remove_folder(void **state)
+static int remove_sysfs(void **state)
 {
 	static const char *const parts[] = { "wwids", "class/block/sdf/device", "class/block/sdf",
 					     "class/block", "class" };
@@ -226,14 +226,14 @@ static int remove_folder(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		if (remove(parts[i]) < 0)
 			return -1;
-	return chdir("/") < 0 ? -1 : rmdir(folder);
+	return chdir("/") < 0 ? -1 : rmdir(dir);
 }
 
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
-		cmocka_unit_test(only_root_may_change),
-		cmocka_unit_test(a_path_that_was_taken_away_comes_back),
+		cmocka_unit_test(changes_require_root),
+		cmocka_unit_test(add_path_reinstates_manually_failed_path),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -241,5 +241,5 @@ int main(void)
 		tests[i + 2].test_func = check_row;
 		tests[i + 2].initial_state = (void *)&rows[i];
 	}
-	return cmocka_run_group_tests_name("multipath", tests, make_folder, remove_folder);
+	return cmocka_run_group_tests_name("multipath", tests, make_sysfs, remove_sysfs);
 }

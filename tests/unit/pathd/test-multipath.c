@@ -107,7 +107,7 @@ static const struct row rows[] = {
 	  .user = true },
 };
 
-static struct fake_answer answers[4];
+static struct fake_reply answers[4];
 
 static void assert_matches(const char *text, const char *pattern)
 {
@@ -123,7 +123,7 @@ static void check_row(void **state)
 {
 	const struct row *row = *state;
 	struct fake_pathd *daemon = fake_pathd_start(answers);
-	char *answer = command_answer(row->line, !row->user, pathd_socket());
+	char *answer = command_reply(row->line, !row->user, pathd_socket());
 
 	free(fake_pathd_stop(daemon));
 	assert_non_null(answer);
@@ -134,11 +134,11 @@ static void check_row(void **state)
 	free(answer);
 }
 
-static void json_is_whole(void **state)
+static void json_output_is_valid_and_complete(void **state)
 {
 	struct fake_pathd *daemon = fake_pathd_start(answers);
-	char *all = command_answer("show maps json", true, pathd_socket());
-	char *one = command_answer("show map data json", true, pathd_socket());
+	char *all = command_reply("show maps json", true, pathd_socket());
+	char *one = command_reply("show map data json", true, pathd_socket());
 	struct json_object *maps = json_tokener_parse(all);
 	struct json_object *map = json_tokener_parse(one);
 	struct json_object *groups = member_of(element_of(maps, "maps", 0), "path_groups");
@@ -154,15 +154,15 @@ static void json_is_whole(void **state)
 	free(one);
 }
 
-static void without_a_daemon_it_fails(void **state)
+static void command_fails_without_daemon(void **state)
 {
-	char *answer = command_answer("show maps", true, "/nowhere/pathd.sock");
+	char *answer = command_reply("show maps", true, "/nowhere/pathd.sock");
 
 	assert_matches(answer, "^fail\n");
 	free(answer);
 }
 
-static void arguments_are_one_line(void **state)
+static void arguments_are_joined_with_quoting(void **state)
 {
 	static const struct {
 		char *arguments[6];
@@ -187,7 +187,7 @@ static void arguments_are_one_line(void **state)
 	}
 }
 
-static void lines_are_words(void **state)
+static void line_is_split_with_quoting(void **state)
 {
 	struct words words;
 
@@ -202,7 +202,7 @@ static void lines_are_words(void **state)
 }
 
 /* Only one disk exists in the fake sysfs; the others appear to have been removed. */
-static char folder[] = "/tmp/pathd-multipath-XXXXXX";
+static char dir[] = "/tmp/pathd-multipath-XXXXXX";
 
 static int make_sysfs(void **state)
 {
@@ -210,18 +210,18 @@ static int make_sysfs(void **state)
 	char path[128];
 	FILE *file;
 
-	if (!mkdtemp(folder) || chdir(folder) < 0)
+	if (!mkdtemp(dir) || chdir(dir) < 0)
 		return -1;
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		if (mkdir(parts[i], 0700) < 0)
 			return -1;
-	snprintf(path, sizeof(path), "%s/7:0:0:1", folder);
+	snprintf(path, sizeof(path), "%s/7:0:0:1", dir);
 	file = fopen("class/block/sdb/dev", "w");
 	if (!file || fputs("8:16\n", file) < 0 || fclose(file) != 0 ||
 	    symlink(path, "class/block/sdb/device") < 0)
 		return -1;
 	multipath_fixture_add(answers, 0);
-	return setenv("PATHD_SYSFS", folder, 1);
+	return setenv("PATHD_SYSFS", dir, 1);
 }
 
 static int remove_sysfs(void **state)
@@ -234,16 +234,16 @@ static int remove_sysfs(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		if (remove(parts[i]) < 0)
 			return -1;
-	return chdir("/") < 0 ? -1 : rmdir(folder);
+	return chdir("/") < 0 ? -1 : rmdir(dir);
 }
 
 int main(void)
 {
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
-		cmocka_unit_test(json_is_whole),
-		cmocka_unit_test(without_a_daemon_it_fails),
-		cmocka_unit_test(arguments_are_one_line),
-		cmocka_unit_test(lines_are_words),
+		cmocka_unit_test(json_output_is_valid_and_complete),
+		cmocka_unit_test(command_fails_without_daemon),
+		cmocka_unit_test(arguments_are_joined_with_quoting),
+		cmocka_unit_test(line_is_split_with_quoting),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -45,48 +45,48 @@ struct conversation {
 	enum nbd_step step;
 };
 
-static void add_option(struct conversation *talk, uint32_t option, const void *data, size_t length)
+static void add_option(struct conversation *conv, uint32_t option, const void *data, size_t length)
 {
-	uint8_t *at = talk->in + talk->in_bytes;
+	uint8_t *at = conv->in + conv->in_bytes;
 
 	put_be64(at, 0x49484156454f5054u);
 	put_be32(at + 8, option);
 	put_be32(at + 12, (uint32_t)length);
 	if (length)
 		memcpy(at + 16, data, length);
-	talk->in_bytes += 16 + length;
+	conv->in_bytes += 16 + length;
 }
 
 /** Passes one message to the handshake and removes the consumed bytes from the input. */
-static void feed(struct conversation *talk)
+static void feed(struct conversation *conv)
 {
 	size_t consumed;
 
-	talk->step = nbd_handshake_feed(&talk->handshake, &volume, talk->in, talk->in_bytes,
-					&consumed, talk->out, &talk->out_bytes);
-	assert_true(consumed <= talk->in_bytes);
-	memmove(talk->in, talk->in + consumed, talk->in_bytes - consumed);
-	talk->in_bytes -= consumed;
+	conv->step = nbd_handshake_feed(&conv->handshake, &volume, conv->in, conv->in_bytes,
+					&consumed, conv->out, &conv->out_bytes);
+	assert_true(consumed <= conv->in_bytes);
+	memmove(conv->in, conv->in + consumed, conv->in_bytes - consumed);
+	conv->in_bytes -= consumed;
 }
 
-static void greet(struct conversation *talk, uint32_t flags)
+static void greet(struct conversation *conv, uint32_t flags)
 {
-	memset(talk, 0, sizeof(*talk));
-	put_be32(talk->in, flags);
-	talk->in_bytes = 4;
-	feed(talk);
+	memset(conv, 0, sizeof(*conv));
+	put_be32(conv->in, flags);
+	conv->in_bytes = 4;
+	feed(conv);
 }
 
 /** Returns the type of reply number @index in conv->out, or 0 if there is no such reply. */
-static uint32_t reply_type(const struct conversation *talk, unsigned int index)
+static uint32_t reply_type(const struct conversation *conv, unsigned int index)
 {
 	size_t at = 0;
 
-	while (at < talk->out_bytes) {
-		assert_int_equal(get_be64(talk->out + at), REPLY_MAGIC);
+	while (at < conv->out_bytes) {
+		assert_int_equal(get_be64(conv->out + at), REPLY_MAGIC);
 		if (index-- == 0)
-			return get_be32(talk->out + at + 12);
-		at += 20 + get_be32(talk->out + at + 16);
+			return get_be32(conv->out + at + 12);
+		at += 20 + get_be32(conv->out + at + 16);
 	}
 	return 0;
 }
@@ -110,17 +110,17 @@ static void hello_is_fixed_newstyle(void **state)
 	assert_memory_equal(hello, "NBDMAGICIHAVEOPT\0\3", NBD_HELLO_BYTES);
 }
 
-static void unknown_client_flags_end_it(void **state)
+static void unknown_client_flags_abort_handshake(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 
-	greet(&talk, 3);
-	assert_int_equal(talk.step, NBD_STEP_NEXT);
-	greet(&talk, 4);
-	assert_int_equal(talk.step, NBD_STEP_END);
+	greet(&conv, 3);
+	assert_int_equal(conv.step, NBD_STEP_NEXT);
+	greet(&conv, 4);
+	assert_int_equal(conv.step, NBD_STEP_END);
 }
 
-static void go_works_under_each_name(void **state)
+static void go_accepts_every_export_name(void **state)
 {
 	static const struct {
 		const char *name;
@@ -129,72 +129,72 @@ static void go_works_under_each_name(void **state)
 		     { "vol", UNKNOWN },   { "vol00", UNKNOWN } };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		struct conversation talk;
+		struct conversation conv;
 		uint8_t data[64];
 
-		greet(&talk, 1);
-		add_option(&talk, 7, data, go_data(data, rows[i].name, 0));
-		feed(&talk);
-		assert_int_equal(reply_type(&talk, 0), rows[i].reply);
-		assert_int_equal(talk.step, rows[i].reply == INFO ? NBD_STEP_TRANSMIT : NBD_STEP_NEXT);
+		greet(&conv, 1);
+		add_option(&conv, 7, data, go_data(data, rows[i].name, 0));
+		feed(&conv);
+		assert_int_equal(reply_type(&conv, 0), rows[i].reply);
+		assert_int_equal(conv.step, rows[i].reply == INFO ? NBD_STEP_TRANSMIT : NBD_STEP_NEXT);
 	}
 }
 
-static void go_tells_size_flags_and_blocks(void **state)
+static void go_returns_size_flags_and_block_sizes(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 	uint8_t data[64];
 
-	greet(&talk, 3);
-	add_option(&talk, 7, data, go_data(data, "vol0", 1));
-	feed(&talk);
-	assert_int_equal(get_be16(talk.out + 20), 0); /* export */
-	assert_int_equal(get_be64(talk.out + 22), volume.size_bytes);
-	assert_int_equal(get_be16(talk.out + 30), volume.flags);
-	assert_int_equal(get_be16(talk.out + 32 + 20), 1); /* name, as requested */
-	assert_memory_equal(talk.out + 32 + 22, "vol0", 4);
-	assert_int_equal(get_be16(talk.out + 58 + 20), 3); /* block sizes, not requested */
-	assert_int_equal(get_be32(talk.out + 58 + 22), 512);
-	assert_int_equal(get_be32(talk.out + 58 + 26), 4096);
-	assert_int_equal(get_be32(talk.out + 58 + 30), NBD_PAYLOAD_MAX);
-	assert_int_equal(reply_type(&talk, 3), ACK);
+	greet(&conv, 3);
+	add_option(&conv, 7, data, go_data(data, "vol0", 1));
+	feed(&conv);
+	assert_int_equal(get_be16(conv.out + 20), 0); /* export */
+	assert_int_equal(get_be64(conv.out + 22), volume.size_bytes);
+	assert_int_equal(get_be16(conv.out + 30), volume.flags);
+	assert_int_equal(get_be16(conv.out + 32 + 20), 1); /* name, as requested */
+	assert_memory_equal(conv.out + 32 + 22, "vol0", 4);
+	assert_int_equal(get_be16(conv.out + 58 + 20), 3); /* block sizes, not requested */
+	assert_int_equal(get_be32(conv.out + 58 + 22), 512);
+	assert_int_equal(get_be32(conv.out + 58 + 26), 4096);
+	assert_int_equal(get_be32(conv.out + 58 + 30), NBD_PAYLOAD_MAX);
+	assert_int_equal(reply_type(&conv, 3), ACK);
 }
 
-static void structured_replies_bring_df(void **state)
+static void structured_replies_enable_df_flag(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 	uint8_t data[64];
 
-	greet(&talk, 3);
-	add_option(&talk, 8, NULL, 0);
-	feed(&talk);
-	assert_int_equal(reply_type(&talk, 0), ACK);
-	assert_true(talk.handshake.structured);
-	add_option(&talk, 7, data, go_data(data, "", 0));
-	feed(&talk);
-	assert_int_equal(get_be16(talk.out + 30), volume.flags | NBD_FLAG_SEND_DF);
+	greet(&conv, 3);
+	add_option(&conv, 8, NULL, 0);
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), ACK);
+	assert_true(conv.handshake.structured);
+	add_option(&conv, 7, data, go_data(data, "", 0));
+	feed(&conv);
+	assert_int_equal(get_be16(conv.out + 30), volume.flags | NBD_FLAG_SEND_DF);
 }
 
-static void who_is_turned_away_hears_why(void **state)
+static void rejected_client_gets_policy_error_with_reason(void **state)
 {
 	static const char why[] = "there is no place";
-	struct conversation talk;
+	struct conversation conv;
 
-	greet(&talk, 3);
-	talk.handshake.refusal = why;
-	add_option(&talk, 7, "\0\0\0\0\0\0", 6); /* GO */
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_NEXT);
-	assert_int_equal(reply_type(&talk, 0), POLICY);
-	assert_int_equal(talk.out_bytes, 20 + strlen(why));
-	assert_memory_equal(talk.out + 20, why, strlen(why));
-	add_option(&talk, 1, NULL, 0); /* EXPORT_NAME has no error reply */
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_END);
-	assert_int_equal(talk.out_bytes, 0);
+	greet(&conv, 3);
+	conv.handshake.refusal = why;
+	add_option(&conv, 7, "\0\0\0\0\0\0", 6); /* GO */
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_NEXT);
+	assert_int_equal(reply_type(&conv, 0), POLICY);
+	assert_int_equal(conv.out_bytes, 20 + strlen(why));
+	assert_memory_equal(conv.out + 20, why, strlen(why));
+	add_option(&conv, 1, NULL, 0); /* EXPORT_NAME has no error reply */
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_END);
+	assert_int_equal(conv.out_bytes, 0);
 }
 
-static void structured_replies_can_be_kept_back(void **state)
+static void structured_replies_can_be_disabled(void **state)
 {
 	const struct nbd_export export = { .names = { "vol0" }, .name_count = 1,
 					   .size_bytes = 1 << 20, .simple_replies = true };
@@ -225,103 +225,103 @@ static void malformed_go_is_invalid(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		struct conversation talk;
+		struct conversation conv;
 
-		greet(&talk, 1);
-		add_option(&talk, 7, rows[i].data, rows[i].length);
-		feed(&talk);
-		assert_int_equal(reply_type(&talk, 0), INVALID);
-		assert_int_equal(talk.step, NBD_STEP_NEXT);
+		greet(&conv, 1);
+		add_option(&conv, 7, rows[i].data, rows[i].length);
+		feed(&conv);
+		assert_int_equal(reply_type(&conv, 0), INVALID);
+		assert_int_equal(conv.step, NBD_STEP_NEXT);
 	}
 }
 
-static void list_names_the_volume(void **state)
+static void list_returns_export_name(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 
-	greet(&talk, 3);
-	add_option(&talk, 3, NULL, 0);
-	feed(&talk);
-	assert_int_equal(reply_type(&talk, 0), SERVER);
-	assert_memory_equal(talk.out + 24, "vol0", 4);
-	assert_int_equal(reply_type(&talk, 1), ACK);
-	add_option(&talk, 3, "x", 1);
-	feed(&talk);
-	assert_int_equal(reply_type(&talk, 0), INVALID);
+	greet(&conv, 3);
+	add_option(&conv, 3, NULL, 0);
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), SERVER);
+	assert_memory_equal(conv.out + 24, "vol0", 4);
+	assert_int_equal(reply_type(&conv, 1), ACK);
+	add_option(&conv, 3, "x", 1);
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), INVALID);
 }
 
-static void export_name_answers_or_hangs_up(void **state)
+static void export_name_succeeds_or_disconnects(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 
-	greet(&talk, 1);
-	add_option(&talk, 1, "alias", 5);
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_TRANSMIT);
-	assert_int_equal(talk.out_bytes, 10 + 124);
-	greet(&talk, 3);
-	add_option(&talk, 1, "", 0);
-	feed(&talk);
-	assert_int_equal(talk.out_bytes, 10);
-	greet(&talk, 3);
-	add_option(&talk, 1, "other", 5);
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_END);
-	assert_int_equal(talk.out_bytes, 0);
+	greet(&conv, 1);
+	add_option(&conv, 1, "alias", 5);
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_TRANSMIT);
+	assert_int_equal(conv.out_bytes, 10 + 124);
+	greet(&conv, 3);
+	add_option(&conv, 1, "", 0);
+	feed(&conv);
+	assert_int_equal(conv.out_bytes, 10);
+	greet(&conv, 3);
+	add_option(&conv, 1, "other", 5);
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_END);
+	assert_int_equal(conv.out_bytes, 0);
 }
 
-static void abort_ends_and_unknown_goes_on(void **state)
+static void abort_disconnects_but_unsupported_option_does_not(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 
-	greet(&talk, 3);
-	add_option(&talk, 5, NULL, 0); /* STARTTLS */
-	feed(&talk);
-	assert_int_equal(reply_type(&talk, 0), UNSUPPORTED);
-	assert_int_equal(talk.step, NBD_STEP_NEXT);
-	add_option(&talk, 2, NULL, 0);
-	feed(&talk);
-	assert_int_equal(reply_type(&talk, 0), ACK);
-	assert_int_equal(talk.step, NBD_STEP_END);
+	greet(&conv, 3);
+	add_option(&conv, 5, NULL, 0); /* STARTTLS */
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), UNSUPPORTED);
+	assert_int_equal(conv.step, NBD_STEP_NEXT);
+	add_option(&conv, 2, NULL, 0);
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), ACK);
+	assert_int_equal(conv.step, NBD_STEP_END);
 }
 
-static void long_options_are_skipped_or_cut_off(void **state)
+static void oversized_option_is_skipped_or_disconnects(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 	uint8_t data[64];
 
-	greet(&talk, 3);
-	add_option(&talk, 99, NULL, 0);
-	put_be32(talk.in + 12, NBD_OPTION_DATA_MAX + 1);
-	feed(&talk);
-	assert_int_equal(reply_type(&talk, 0), TOO_BIG);
-	talk.in_bytes = NBD_OPTION_DATA_MAX + 1;
-	feed(&talk);
-	assert_int_equal(talk.in_bytes, 0);
-	add_option(&talk, 7, data, go_data(data, "", 0));
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_TRANSMIT);
+	greet(&conv, 3);
+	add_option(&conv, 99, NULL, 0);
+	put_be32(conv.in + 12, NBD_OPTION_DATA_MAX + 1);
+	feed(&conv);
+	assert_int_equal(reply_type(&conv, 0), TOO_BIG);
+	conv.in_bytes = NBD_OPTION_DATA_MAX + 1;
+	feed(&conv);
+	assert_int_equal(conv.in_bytes, 0);
+	add_option(&conv, 7, data, go_data(data, "", 0));
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_TRANSMIT);
 
-	greet(&talk, 3);
-	add_option(&talk, 99, NULL, 0);
-	put_be32(talk.in + 12, NBD_OPTION_SKIP_MAX + 1);
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_END);
+	greet(&conv, 3);
+	add_option(&conv, 99, NULL, 0);
+	put_be32(conv.in + 12, NBD_OPTION_SKIP_MAX + 1);
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_END);
 }
 
-static void endless_options_are_cut_off(void **state)
+static void too_many_options_disconnect(void **state)
 {
-	struct conversation talk;
+	struct conversation conv;
 
-	greet(&talk, 3);
+	greet(&conv, 3);
 	for (unsigned int i = 0; i < NBD_OPTIONS_MAX; i++) {
-		add_option(&talk, 3, NULL, 0);
-		feed(&talk);
-		assert_int_equal(talk.step, NBD_STEP_NEXT);
+		add_option(&conv, 3, NULL, 0);
+		feed(&conv);
+		assert_int_equal(conv.step, NBD_STEP_NEXT);
 	}
-	add_option(&talk, 3, NULL, 0);
-	feed(&talk);
-	assert_int_equal(talk.step, NBD_STEP_END);
+	add_option(&conv, 3, NULL, 0);
+	feed(&conv);
+	assert_int_equal(conv.step, NBD_STEP_END);
 }
 
 /* ---- requests ---- */
@@ -410,7 +410,7 @@ static void requests_are_decoded(void **state)
 	assert_int_equal(nbd_request_decode(wrong, &request), -EPROTO);
 }
 
-static void replies_have_their_shapes(void **state)
+static void replies_are_encoded(void **state)
 {
 	uint8_t out[NBD_REPLY_HEADER_MAX];
 
@@ -424,7 +424,7 @@ static void replies_have_their_shapes(void **state)
 	assert_memory_equal(out + 20, "\0\0\0\5\0\0", 6);
 }
 
-static void errors_keep_their_meaning(void **state)
+static void errno_maps_to_nbd_error(void **state)
 {
 	assert_int_equal(nbd_error_from_errno(0), NBD_OK);
 	assert_int_equal(nbd_error_from_errno(EBADE), NBD_EPERM); /* reservation conflict */
@@ -438,22 +438,22 @@ static void errors_keep_their_meaning(void **state)
 int main(void)
 {
 	const struct CMUnitTest fixed[] = {
-		cmocka_unit_test(who_is_turned_away_hears_why),
+		cmocka_unit_test(rejected_client_gets_policy_error_with_reason),
 		cmocka_unit_test(hello_is_fixed_newstyle),
-		cmocka_unit_test(unknown_client_flags_end_it),
-		cmocka_unit_test(go_works_under_each_name),
-		cmocka_unit_test(go_tells_size_flags_and_blocks),
-		cmocka_unit_test(structured_replies_bring_df),
-		cmocka_unit_test(structured_replies_can_be_kept_back),
+		cmocka_unit_test(unknown_client_flags_abort_handshake),
+		cmocka_unit_test(go_accepts_every_export_name),
+		cmocka_unit_test(go_returns_size_flags_and_block_sizes),
+		cmocka_unit_test(structured_replies_enable_df_flag),
+		cmocka_unit_test(structured_replies_can_be_disabled),
 		cmocka_unit_test(malformed_go_is_invalid),
-		cmocka_unit_test(list_names_the_volume),
-		cmocka_unit_test(export_name_answers_or_hangs_up),
-		cmocka_unit_test(abort_ends_and_unknown_goes_on),
-		cmocka_unit_test(long_options_are_skipped_or_cut_off),
-		cmocka_unit_test(endless_options_are_cut_off),
+		cmocka_unit_test(list_returns_export_name),
+		cmocka_unit_test(export_name_succeeds_or_disconnects),
+		cmocka_unit_test(abort_disconnects_but_unsupported_option_does_not),
+		cmocka_unit_test(oversized_option_is_skipped_or_disconnects),
+		cmocka_unit_test(too_many_options_disconnect),
 		cmocka_unit_test(requests_are_decoded),
-		cmocka_unit_test(replies_have_their_shapes),
-		cmocka_unit_test(errors_keep_their_meaning),
+		cmocka_unit_test(replies_are_encoded),
+		cmocka_unit_test(errno_maps_to_nbd_error),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(fixed) + ARRAY_SIZE(rows)] = { 0 };
 

@@ -78,34 +78,34 @@ static void build_destroy_session(struct netlink_batch *batch)
 
 #define HEAD(length, type) length "000000" type "000000 0000000000000000" /* nlmsghdr */
 #define EVENT(type) type "000000 00000000 8877665544332211"		  /* iscsi_uevent */
-#define NO_ANSWER "00000000000000000000000000000000"
+#define EMPTY_REPLY "00000000000000000000000000000000"
 #define ZERO16 "00000000000000000000000000000000"
 
 static const struct golden goldens[] = {
 	{ "create session", build_create_session,
-	  HEAD("48", "0b") EVENT("0b") "f0ffffff 8000 4000" ZERO16 NO_ANSWER },
+	  HEAD("48", "0b") EVENT("0b") "f0ffffff 8000 4000" ZERO16 EMPTY_REPLY },
 	{ "create connection", build_create_connection,
-	  HEAD("48", "0d") EVENT("0d") "07000000 00000000" ZERO16 NO_ANSWER },
+	  HEAD("48", "0d") EVENT("0d") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "bind", build_bind,
-	  HEAD("48", "0f") EVENT("0f") "07000000 00000000 0c00000000000000 01000000 00000000" NO_ANSWER },
+	  HEAD("48", "0f") EVENT("0f") "07000000 00000000 0c00000000000000 01000000 00000000" EMPTY_REPLY },
 	{ "a text parameter", build_text,
-	  HEAD("4e", "10") EVENT("10") "07000000 00000000 0f000000 06000000 0000000000000000" NO_ANSWER
+	  HEAD("4e", "10") EVENT("10") "07000000 00000000 0f000000 06000000 0000000000000000" EMPTY_REPLY
 	  "69716e2e7800 0000" },
 	{ "a number is text, unsigned", build_number,
-	  HEAD("53", "10") EVENT("10") "07000000 00000000 0e000000 0b000000 0000000000000000" NO_ANSWER
+	  HEAD("53", "10") EVENT("10") "07000000 00000000 0e000000 0b000000 0000000000000000" EMPTY_REPLY
 	  "3432393439363732393500 00" },
-	{ "start", build_start, HEAD("48", "11") EVENT("11") "07000000 00000000" ZERO16 NO_ANSWER },
+	{ "start", build_start, HEAD("48", "11") EVENT("11") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "stop", build_stop,
-	  HEAD("48", "12") EVENT("12") "07000000 00000000 0000000000000000 03000000 00000000" NO_ANSWER },
+	  HEAD("48", "12") EVENT("12") "07000000 00000000 0000000000000000 03000000 00000000" EMPTY_REPLY },
 	{ "send pdu", build_pdu,
-	  HEAD("7c", "13") EVENT("13") "07000000 00000000 30000000 04000000 0000000000000000" NO_ANSWER
+	  HEAD("7c", "13") EVENT("13") "07000000 00000000 30000000 04000000 0000000000000000" EMPTY_REPLY
 	  "4387000000000004" "0000000000000000" ZERO16 ZERO16 "6b3d7600" },
 	{ "unbind session", build_unbind,
-	  HEAD("48", "1b") EVENT("1b") "07000000 00000000" ZERO16 NO_ANSWER },
+	  HEAD("48", "1b") EVENT("1b") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "destroy connection", build_destroy_connection,
-	  HEAD("48", "0e") EVENT("0e") "07000000 00000000" ZERO16 NO_ANSWER },
+	  HEAD("48", "0e") EVENT("0e") "07000000 00000000" ZERO16 EMPTY_REPLY },
 	{ "destroy session", build_destroy_session,
-	  HEAD("48", "2b") EVENT("2b") "07000000 00000000" ZERO16 NO_ANSWER },
+	  HEAD("48", "2b") EVENT("2b") "07000000 00000000" ZERO16 EMPTY_REPLY },
 };
 
 static uint8_t nibble(char digit)
@@ -136,7 +136,7 @@ static void check_golden(void **state)
 
 	batch.length = batch.count = 0;
 	row->build(&batch);
-	netlink_batch_address(&batch, HANDLE);
+	netlink_batch_set_transport(&batch, HANDLE);
 	assert_int_equal(batch.count, 1);
 	assert_int_equal(batch.length, length);
 	assert_memory_equal(batch.bytes, expected, length);
@@ -154,8 +154,8 @@ static void batch_is_aligned_and_assigned(void **state)
 	netlink_create_connection(&batch, 0);
 	netlink_set_text(&batch, 0, NETLINK_TARGET_NAME, "iqn.x");
 	netlink_start(&batch, 0);
-	netlink_batch_assign(&batch, 0x0a0b0c0d);
-	netlink_batch_address(&batch, HANDLE);
+	netlink_batch_set_sid(&batch, 0x0a0b0c0d);
+	netlink_batch_set_transport(&batch, HANDLE);
 	assert_int_equal(batch.count, 3);
 	for (size_t i = 0; i < batch.count; i++) {
 		const uint8_t sid[4] = { 0x0d, 0x0c, 0x0b, 0x0a };
@@ -169,17 +169,17 @@ static void batch_is_aligned_and_assigned(void **state)
 	assert_int_equal(at, batch.length);
 }
 
-static void step_never_leaves(void **state)
+static void message_step_stays_within_buffer(void **state)
 {
-	const uint8_t liar[16] = { 0xff, 0xff }, none[16] = { 0 };
+	const uint8_t oversized[16] = { 0xff, 0xff }, none[16] = { 0 };
 
-	assert_int_equal(netlink_message_step(liar, 16), 16);
+	assert_int_equal(netlink_message_step(oversized, 16), 16);
 	assert_int_equal(netlink_message_step(none, 16), 16);
 	assert_int_equal(netlink_message_step(none, 3), 3);
 }
 
 /* The batch sets names, timers and negotiated values: each parameter once, and no credentials. */
-static void whole_handover_fits(void **state)
+static void complete_handover_fits_in_one_batch(void **state)
 {
 	static struct netlink_batch batch;
 	static struct plane_session_names names;
@@ -231,7 +231,7 @@ static void whole_handover_fits(void **state)
 
 /* ---- replies ---- */
 
-struct answer {
+struct reply_row {
 	const char *name;
 	enum netlink_command command;
 	const char *bytes;
@@ -241,33 +241,33 @@ struct answer {
 	uint32_t host;
 };
 
-#define ASKED "000000000000000000000000000000000000000000000000" /* union u, 24 bytes */
+#define EMPTY_REQUEST "000000000000000000000000000000000000000000000000" /* union u, 24 bytes */
 
-static const struct answer answers[] = {
+static const struct reply_row reply_rows[] = {
 	{ "a session was made", NETLINK_CREATE_SESSION,
-	  HEAD("48", "0b") EVENT("0b") ASKED "07000000 03000000 0000000000000000", 0, 0, 7, 3 },
+	  HEAD("48", "0b") EVENT("0b") EMPTY_REQUEST "07000000 03000000 0000000000000000", 0, 0, 7, 3 },
 	{ "a parameter was set", NETLINK_SET_PARAMETER,
-	  HEAD("48", "10") EVENT("10") ASKED "ea000000 00000000 0000000000000000", 0, 0, 0, 0 },
+	  HEAD("48", "10") EVENT("10") EMPTY_REQUEST "ea000000 00000000 0000000000000000", 0, 0, 0, 0 },
 	{ "a return code counts for BIND", NETLINK_BIND,
-	  HEAD("48", "0f") EVENT("0f") ASKED "95ffffff 00000000 0000000000000000", 0, -ENOTCONN, 0, 0 },
+	  HEAD("48", "0f") EVENT("0f") EMPTY_REQUEST "95ffffff 00000000 0000000000000000", 0, -ENOTCONN, 0, 0 },
 	{ "and for START", NETLINK_START,
-	  HEAD("48", "11") EVENT("11") ASKED "eaffffff 00000000 0000000000000000", 0, -EINVAL, 0, 0 },
+	  HEAD("48", "11") EVENT("11") EMPTY_REQUEST "eaffffff 00000000 0000000000000000", 0, -EINVAL, 0, 0 },
 	{ "and is an error when positive", NETLINK_SEND_PDU,
-	  HEAD("48", "13") EVENT("13") ASKED "01000000 00000000 0000000000000000", 0, -EIO, 0, 0 },
+	  HEAD("48", "13") EVENT("13") EMPTY_REQUEST "01000000 00000000 0000000000000000", 0, -EIO, 0, 0 },
 	{ "refused", NETLINK_SET_PARAMETER,
-	  HEAD("48", "10") "67000000 daffffff 8877665544332211" ASKED NO_ANSWER, 0, -ENOSYS, 0, 0 },
+	  HEAD("48", "10") "67000000 daffffff 8877665544332211" EMPTY_REQUEST EMPTY_REPLY, 0, -ENOSYS, 0, 0 },
 	{ "refused without a number", NETLINK_STOP,
-	  HEAD("48", "12") "67000000 00000000 8877665544332211" ASKED NO_ANSWER, 0, -EIO, 0, 0 },
+	  HEAD("48", "12") "67000000 00000000 8877665544332211" EMPTY_REQUEST EMPTY_REPLY, 0, -EIO, 0, 0 },
 	{ "the reply to another command", NETLINK_STOP,
-	  HEAD("48", "11") EVENT("11") ASKED NO_ANSWER, -EBADMSG, 0, 0, 0 },
+	  HEAD("48", "11") EVENT("11") EMPTY_REQUEST EMPTY_REPLY, -EBADMSG, 0, 0, 0 },
 	{ "too short", NETLINK_STOP, HEAD("47", "12") EVENT("12"), -EBADMSG, 0, 0, 0 },
 	{ "claims more than is there", NETLINK_STOP,
-	  HEAD("49", "12") EVENT("12") ASKED NO_ANSWER, -EBADMSG, 0, 0, 0 },
+	  HEAD("49", "12") EVENT("12") EMPTY_REQUEST EMPTY_REPLY, -EBADMSG, 0, 0, 0 },
 };
 
-static void check_answer(void **state)
+static void check_reply(void **state)
 {
-	const struct answer *row = *state;
+	const struct reply_row *row = *state;
 	struct netlink_reply reply = { 0 };
 	uint8_t bytes[256];
 	const size_t length = unhex(row->bytes, bytes);
@@ -281,7 +281,7 @@ static void check_answer(void **state)
 
 /* ---- events ---- */
 
-struct told {
+struct event_row {
 	const char *name;
 	const char *bytes;
 	int decoded;
@@ -291,10 +291,10 @@ struct told {
 	size_t pdu_length;
 };
 
-#define RAISED(length, type) length "000000 0000 0000 0000000000000000" type "000000 ffffffff 8877665544332211" ASKED
+#define RAISED(length, type) length "000000 0000 0000 0000000000000000" type "000000 ffffffff 8877665544332211" EMPTY_REQUEST
 #define BHS(data) "23870000000000" data "0000000000000000" ZERO16 ZERO16
 
-static const struct told events[] = {
+static const struct event_row events[] = {
 	{ "a PDU without data", RAISED("78", "65") "07000000 00000000 0000000000000000" BHS("00"), 0,
 	  NETLINK_EVENT_PDU, 7, 0, 48 },
 	{ "its data is as long as its header says",
@@ -316,7 +316,7 @@ static const struct told events[] = {
 
 static void check_event(void **state)
 {
-	const struct told *row = *state;
+	const struct event_row *row = *state;
 	struct netlink_event event = { 0 };
 	uint8_t bytes[256];
 	const size_t length = unhex(row->bytes, bytes);
@@ -334,7 +334,7 @@ static void check_event(void **state)
 
 /* ---- error texts, session marks, queue depths ---- */
 
-static void every_error_has_words(void **state)
+static void every_kernel_error_has_a_description(void **state)
 {
 	for (uint32_t number = 1001; number <= 1022; number++) {
 		assert_int_equal(netlink_error_find(number)->number, number);
@@ -349,7 +349,7 @@ static void every_error_has_words(void **state)
 	assert_true(netlink_error_find(1015)->digest);
 }
 
-static void mark_returns(void **state)
+static void session_mark_round_trips(void **state)
 {
 	const struct netlink_session_mark mark = {
 		.isid = iscsi_isid_make(0xabcdef, 65535),
@@ -368,7 +368,7 @@ static void mark_returns(void **state)
 	assert_string_equal(back.from, "");
 }
 
-static void mark_keeps_the_interface(void **state)
+static void session_mark_keeps_interface(void **state)
 {
 	const struct netlink_session_mark mark = {
 		.isid = iscsi_isid_make(0xabcdef, 1), .slot = 1, .tsih = 2, .from = "fe80::1%eth0",
@@ -383,7 +383,7 @@ static void mark_keeps_the_interface(void **state)
 	assert_string_equal(back.from, "fe80::1%eth0");
 }
 
-static void others_marks_are_not_ours(void **state)
+static void foreign_session_marks_are_rejected(void **state)
 {
 	static const char *const texts[] = {
 		"", "default", "iface0", "pathd", "pathd:", "pathd:80abcdef0001", "pathd:80abcdef0001:1",
@@ -438,21 +438,21 @@ int main(void)
 {
 	static const struct CMUnitTest single[] = {
 		cmocka_unit_test(batch_is_aligned_and_assigned),
-		cmocka_unit_test(step_never_leaves),
-		cmocka_unit_test(whole_handover_fits),
-		cmocka_unit_test(every_error_has_words),
-		cmocka_unit_test(mark_returns),
-		cmocka_unit_test(mark_keeps_the_interface),
-		cmocka_unit_test(others_marks_are_not_ours),
+		cmocka_unit_test(message_step_stays_within_buffer),
+		cmocka_unit_test(complete_handover_fits_in_one_batch),
+		cmocka_unit_test(every_kernel_error_has_a_description),
+		cmocka_unit_test(session_mark_round_trips),
+		cmocka_unit_test(session_mark_keeps_interface),
+		cmocka_unit_test(foreign_session_marks_are_rejected),
 		cmocka_unit_test(depth_is_a_power_of_two),
 		cmocka_unit_test(only_unknown_parameters_may_fail),
 	};
-	struct CMUnitTest tests[ARRAY_SIZE(goldens) + ARRAY_SIZE(answers) + ARRAY_SIZE(events)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(goldens) + ARRAY_SIZE(reply_rows) + ARRAY_SIZE(events)] = { 0 };
 	size_t count = 0;
 	int failed;
 
 	ADD_ROWS(goldens, check_golden);
-	ADD_ROWS(answers, check_answer);
+	ADD_ROWS(reply_rows, check_reply);
 	ADD_ROWS(events, check_event);
 	failed = cmocka_run_group_tests_name("netlink messages", tests, NULL, NULL);
 	return failed + cmocka_run_group_tests_name("netlink", single, NULL, NULL);

@@ -52,15 +52,15 @@ static int tear_down(void **state)
 }
 
 /* Receives one message. Returns false if none is queued. */
-static bool hear(struct manager *manager)
+static bool receive(struct manager *manager)
 {
-	_Alignas(struct cmsghdr) char room[CMSG_SPACE(sizeof(int))];
+	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct iovec data = { manager->text, sizeof(manager->text) - 1 };
 	struct msghdr message = {
 		.msg_iov = &data,
 		.msg_iovlen = 1,
-		.msg_control = room,
-		.msg_controllen = sizeof(room),
+		.msg_control = control,
+		.msg_controllen = sizeof(control),
 	};
 	const ssize_t length = recvmsg(manager->fd, &message, MSG_CMSG_CLOEXEC);
 	const struct cmsghdr *header = length < 0 ? NULL : CMSG_FIRSTHDR(&message);
@@ -74,24 +74,24 @@ static bool hear(struct manager *manager)
 	return true;
 }
 
-static void a_descriptor_goes_along(void **state)
+static void descriptor_is_passed_with_message(void **state)
 {
 	struct manager *manager = *state;
 
 	assert_int_equal(notify_send("FDSTORE=1\nFDNAME=x", STDOUT_FILENO, 1000), 0);
-	assert_true(hear(manager));
+	assert_true(receive(manager));
 	assert_string_equal(manager->text, "FDSTORE=1\nFDNAME=x");
 	assert_true(manager->passed >= 0);
 	close(manager->passed);
 }
 
-static void nobody_is_told_where_nobody_asked(void **state)
+static void send_succeeds_without_notify_socket(void **state)
 {
 	unsetenv("NOTIFY_SOCKET");
 	assert_int_equal(notify_send("READY=1", -1, 0), 0);
 }
 
-static void who_does_not_read_is_told_later(void **state)
+static void latest_state_is_resent_after_eagain(void **state)
 {
 	struct manager *manager = *state;
 	struct notify notify = { 0 };
@@ -104,30 +104,30 @@ static void who_does_not_read_is_told_later(void **state)
 	notify_start(&notify);
 	notify_state(&notify, "RELOADING=1");
 	notify_state(&notify, "READY=1");
-	assert_true(notify_turn(&notify) < 1000000);
-	while (hear(manager))
+	assert_true(notify_tick(&notify) < 1000000);
+	while (receive(manager))
 		assert_string_equal(manager->text, "STATUS=busy");
-	assert_true(notify_turn(&notify) == UINT64_MAX);
-	assert_true(hear(manager));
+	assert_true(notify_tick(&notify) == UINT64_MAX);
+	assert_true(receive(manager));
 	assert_string_equal(manager->text, "READY=1");
-	assert_false(hear(manager));
+	assert_false(receive(manager));
 }
 
-static void signs_of_life_come_in_time(void **state)
+static void watchdog_is_sent_every_half_period(void **state)
 {
 	struct manager *manager = *state;
 	struct notify notify = { 0 };
 
 	setenv("WATCHDOG_USEC", "20000000", true);
 	notify_start(&notify);
-	assert_true(notify_turn(&notify) <= 10000000);
-	assert_true(hear(manager));
+	assert_true(notify_tick(&notify) <= 10000000);
+	assert_true(receive(manager));
 	assert_string_equal(manager->text, "WATCHDOG=1");
-	notify_turn(&notify);
-	assert_false(hear(manager)); /* not sent in every loop iteration */
-	notify.beaten_us -= 10000000;
-	notify_turn(&notify);
-	assert_true(hear(manager));
+	notify_tick(&notify);
+	assert_false(receive(manager)); /* not sent in every loop iteration */
+	notify.watchdog_sent_us -= 10000000;
+	notify_tick(&notify);
+	assert_true(receive(manager));
 }
 
 #define ROW(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
@@ -135,10 +135,10 @@ static void signs_of_life_come_in_time(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		ROW(a_descriptor_goes_along),
-		ROW(nobody_is_told_where_nobody_asked),
-		ROW(who_does_not_read_is_told_later),
-		ROW(signs_of_life_come_in_time),
+		ROW(descriptor_is_passed_with_message),
+		ROW(send_succeeds_without_notify_socket),
+		ROW(latest_state_is_resent_after_eagain),
+		ROW(watchdog_is_sent_every_half_period),
 	};
 
 	return cmocka_run_group_tests_name("notify", tests, NULL, NULL);

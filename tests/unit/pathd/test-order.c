@@ -31,9 +31,9 @@ static int set_up(void **state)
 }
 
 /* The retry deadline restarts, so that a BUSY status after a long drain does not fail the write. */
-static void a_long_proof_leaves_time_for_retries(void **state)
+static void retry_deadline_restarts_after_drain(void **state)
 {
-	struct io lost = {
+	struct io unacked = {
 		.map = &map,
 		.order = { .kind = IO_WRITE, .blocks = 8 },
 		.retried = true,
@@ -41,12 +41,12 @@ static void a_long_proof_leaves_time_for_retries(void **state)
 		.proof = { .pending = true, .session_id = 1, .nexus = 1 },
 	};
 
-	order_add(&lost);
-	order_hold(&worker, &lost);
+	order_add(&unacked);
+	order_hold(&worker, &unacked);
 	worker.clock.now_ms += 2 * RETRY_MS;
-	order_proven(&worker, &map, 1, 1, NULL);
-	assert_int_equal(lost.state, IO_FRESH);
-	assert_int_equal(lost.deadline_ms, worker.clock.now_ms + RETRY_MS);
+	order_drained(&worker, &map, 1, 1, NULL);
+	assert_int_equal(unacked.state, IO_FRESH);
+	assert_int_equal(unacked.deadline_ms, worker.clock.now_ms + RETRY_MS);
 }
 
 static void on_done(struct worker *of, struct io *io, int error)
@@ -58,7 +58,7 @@ static void on_done(struct worker *of, struct io *io, int error)
  * A write that breaks every connection eventually fails. The target may still execute its last
  * copy, so the error must wait for the drain.
  */
-static void a_lost_write_is_over_before_its_client_hears_an_error(void **state)
+static void write_error_is_reported_only_after_drain(void **state)
 {
 	struct path_counters counters = { 0 };
 	struct engine_path path = {
@@ -67,22 +67,22 @@ static void a_lost_write_is_over_before_its_client_hears_an_error(void **state)
 		.failed = true,
 	};
 	int error = 0;
-	struct io lost = {
+	struct io unacked = {
 		.map = &map,
 		.order = { .kind = IO_WRITE, .blocks = 8 },
 		.done = on_done,
 		.owner = &error,
 	};
 
-	list_init(&lost.node);
-	path_hold(&lost, &path);
+	list_init(&unacked.node);
+	path_hold(&unacked, &path);
 	for (unsigned int losses = 0; losses <= DSM_LOSSES_MAX; losses++) {
-		list_remove(&lost.node); /* simulate sending it */
-		assert_true(io_on_lost(&worker, &lost, true));
+		list_remove(&unacked.node); /* simulate sending it */
+		assert_true(io_on_lost(&worker, &unacked, true));
 		io_run_fresh(&worker);
-		assert_int_equal(lost.state, IO_HELD);
-		order_proven(&worker, &map, 1, 1, NULL);
-		assert_int_equal(lost.state, IO_FRESH);
+		assert_int_equal(unacked.state, IO_HELD);
+		order_drained(&worker, &map, 1, 1, NULL);
+		assert_int_equal(unacked.state, IO_FRESH);
 		assert_int_equal(error, 0);
 	}
 	io_run_fresh(&worker);
@@ -90,7 +90,7 @@ static void a_lost_write_is_over_before_its_client_hears_an_error(void **state)
 	assert_true(list_empty(&map.ordered));
 }
 
-static const struct io_proof unacknowledged = { .pending = true, .session_id = 1, .nexus = 2, .lun = 5 };
+static const struct io_drain unacknowledged = { .pending = true, .session_id = 1, .nexus = 2, .lun = 5 };
 
 /* Submits @io, which stores its result in @error. */
 static void submit(struct io *io, enum io_kind kind, uint64_t lba, int *error)
@@ -105,16 +105,16 @@ static void submit(struct io *io, enum io_kind kind, uint64_t lba, int *error)
 
 static void fail_unacknowledged_write(bool expired_first)
 {
-	struct io lost;
+	struct io unacked;
 	int error = 0;
 
 	map.no_path.expired = expired_first;
-	submit(&lost, IO_WRITE, 0, &error);
-	lost.proof = unacknowledged;
-	order_add(&lost);
+	submit(&unacked, IO_WRITE, 0, &error);
+	unacked.proof = unacknowledged;
+	order_add(&unacked);
 	io_run_fresh(&worker);
 	if (!expired_first) {
-		assert_int_equal(lost.state, IO_HELD);
+		assert_int_equal(unacked.state, IO_HELD);
 		map.no_path.expired = true;
 		order_fail(&worker, &map, EIO);
 	}
@@ -134,13 +134,13 @@ static void new_writes_wait_for_the_drain_of_a_failed_write(void **state)
 	submit(&read, IO_READ, 0, &error);
 	io_run_fresh(&worker);
 	assert_int_equal(read.state, IO_WAITING);
-	order_proven(&worker, &map, 2, 2, NULL);
-	order_proven(&worker, &map, 1, 1, NULL);
-	order_proven(&worker, &map, 1, 2, &other_lun);
+	order_drained(&worker, &map, 2, 2, NULL);
+	order_drained(&worker, &map, 1, 1, NULL);
+	order_drained(&worker, &map, 1, 2, &other_lun);
 	assert_int_equal(write.state, IO_HELD);
 	order_barrier(&worker, &map, 1, unacknowledged.lun, true);
 	assert_true(map.quiet);
-	order_proven(&worker, &map, 1, 2, &unacknowledged.lun);
+	order_drained(&worker, &map, 1, 2, &unacknowledged.lun);
 	assert_int_equal(write.state, IO_FRESH);
 	assert_false(map.quiet);
 	assert_int_equal(error, 0);
@@ -162,8 +162,8 @@ static void writes_fail_immediately_after_the_no_path_timeout(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(a_long_proof_leaves_time_for_retries, set_up),
-		cmocka_unit_test_setup(a_lost_write_is_over_before_its_client_hears_an_error,
+		cmocka_unit_test_setup(retry_deadline_restarts_after_drain, set_up),
+		cmocka_unit_test_setup(write_error_is_reported_only_after_drain,
 				       set_up),
 		cmocka_unit_test_setup(new_writes_wait_for_the_drain_of_a_failed_write, set_up),
 		cmocka_unit_test_setup(writes_fail_immediately_after_the_no_path_timeout, set_up),

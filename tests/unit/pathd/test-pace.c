@@ -53,29 +53,29 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	const uint32_t attempt_ms = pace_attempt_ms(&row->pace, 15000);
+	const uint32_t attempt_ms = backoff_login_timeout_ms(&row->pace, 15000);
 
-	assert_int_equal(pace_pause_ms(&row->pace, row->retry), row->pause_ms);
+	assert_int_equal(backoff_delay_ms(&row->pace, row->retry), row->pause_ms);
 	assert_int_equal(attempt_ms, row->attempt_ms);
-	assert_int_equal(pace_connect_ms(&row->pace, attempt_ms), row->connect_ms);
+	assert_int_equal(backoff_connect_timeout_ms(&row->pace, attempt_ms), row->connect_ms);
 }
 
 /* ---- flapping sessions ---- */
 
-static void who_is_thrown_out_again_and_again_waits_longer(void **state)
+static void flapping_session_backs_off_exponentially(void **state)
 {
 	static const uint32_t pauses_ms[] = { 0, 0, 0, 50, 100, 200, 400, 800, 1600, 3200, 5000, 5000 };
-	struct pace_youth youth = { 0 };
+	struct backoff_flap_state flap = { 0 };
 
 	for (size_t i = 0; i < ARRAY_SIZE(pauses_ms); i++)
-		assert_int_equal(pace_on_death(&youth, 20, 50, 5000), pauses_ms[i]);
+		assert_int_equal(backoff_on_disconnect(&flap, 20, 50, 5000), pauses_ms[i]);
 	/* Sessions last this long when two hosts alternately reinstate each other's session. */
-	assert_int_equal(pace_on_death(&youth, 6500, 50, 5000), 5000);
-	assert_int_equal(pace_on_death(&youth, 24999, 50, 5000), 5000);
-	assert_int_equal(pace_on_death(&youth, 25000, 50, 5000), 0);
-	assert_int_equal(youth.deaths, 0);
-	assert_int_equal(pace_on_death(&youth, 5000, 50, 5000), 0);
-	assert_int_equal(youth.deaths, 0);
+	assert_int_equal(backoff_on_disconnect(&flap, 6500, 50, 5000), 5000);
+	assert_int_equal(backoff_on_disconnect(&flap, 24999, 50, 5000), 5000);
+	assert_int_equal(backoff_on_disconnect(&flap, 25000, 50, 5000), 0);
+	assert_int_equal(flap.short_lived_count, 0);
+	assert_int_equal(backoff_on_disconnect(&flap, 5000, 50, 5000), 0);
+	assert_int_equal(flap.short_lived_count, 0);
 }
 
 int main(void)
@@ -88,6 +88,6 @@ int main(void)
 		tests[i].initial_state = (void *)&rows[i];
 	}
 	tests[ARRAY_SIZE(rows)] = (struct CMUnitTest)cmocka_unit_test(
-		who_is_thrown_out_again_and_again_waits_longer);
+		flapping_session_backs_off_exponentially);
 	return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
 }

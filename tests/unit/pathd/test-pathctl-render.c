@@ -68,7 +68,7 @@ static const char map_text[] =
 	"{\"name\":\"2:1\",\"session\":2,\"portal\":\"10.0.0.3:3260\",\"state\":\"failed\","
 	"\"reason\":\"connection lost\",\"preferred\":true,\"stats\":{\"errors\":3}}]}";
 
-static void a_map_is_a_tree(void **state)
+static void map_is_printed_as_tree(void **state)
 {
 	check(map_print_tree, map_text, true,
 	      "data  degraded, 2 of 3 paths usable\n"
@@ -91,7 +91,7 @@ static void a_map_is_a_tree(void **state)
 	      "errors 3  preferred                                   -\n");
 }
 
-static void a_map_without_a_path_tells_until_when_io_is_held(void **state)
+static void map_without_path_shows_queueing_deadline(void **state)
 {
 	setenv("TZ", "UTC", 1);
 	tzset();
@@ -124,7 +124,7 @@ static void a_tree_without_utf8_is_ascii(void **state)
 	      "   `- 0:1  up  session 0  in flight 0  errors 0  -  -\n");
 }
 
-static void a_map_of_the_kernel_is_a_device(void **state)
+static void kernel_map_shows_its_device(void **state)
 {
 	check(map_print_tree,
 	      "{\"map\":{\"name\":\"data\",\"state\":\"ok\",\"no_path\":\"queue\",\"socket\":\"\","
@@ -159,7 +159,7 @@ static const char reservations_text[] =
 	"{\"key\":\"aabbccccbbaa0001\",\"registrations\":2,\"whose\":\"this node\"}],\"paths\":[]},"
 	"{\"map\":\"local\",\"state\":\"off\"}]}";
 
-static void reservations_are_trees(void **state)
+static void reservations_are_printed_as_trees(void **state)
 {
 	check(pr_print_trees, reservations_text, true,
 	      "data  joined\n"
@@ -185,7 +185,7 @@ static void reservations_are_trees(void **state)
 	      "local  not protected\n");
 }
 
-static void keys_are_a_table(void **state)
+static void keys_are_printed_as_table(void **state)
 {
 	check(pr_print_keys, reservations_text, true,
 	      "MAP   KEY               WHOSE      REGISTRATIONS  HOLDS\n"
@@ -195,7 +195,7 @@ static void keys_are_a_table(void **state)
 	      "all   aabbccccbbaa0001  this node              2  write-exclusive-all-registrants\n");
 }
 
-static void maps_are_a_table(void **state)
+static void maps_are_printed_as_table(void **state)
 {
 	check(print_maps,
 	      "{\"maps\":[{\"name\":\"data\",\"alias\":\"db\",\"state\":\"ok\","
@@ -220,7 +220,7 @@ static void maps_are_a_table(void **state)
 	      "no maps; `pathctl login TARGET` brings units\n");
 }
 
-static void status_names_problems_with_hints(void **state)
+static void status_lists_problems_with_hints(void **state)
 {
 	setenv("TZ", "UTC", 1);
 	tzset();
@@ -270,7 +270,7 @@ static void status_lists_sessions_with_slow_failover(void **state)
 	      "    hint: use such a LUN through a map, or move it to a separate target\n");
 }
 
-static void status_begins_with_a_fence(void **state)
+static void status_of_fenced_node_starts_with_fence(void **state)
 {
 	setenv("TZ", "UTC", 1);
 	tzset();
@@ -296,14 +296,14 @@ static void status_begins_with_a_fence(void **state)
 }
 
 /* Selects the paths of session 1 as the ones that would fail. */
-static bool first_ends(const void *owner, struct json_object *path)
+static bool is_on_session_1(const void *owner, struct json_object *path)
 {
 	return number_of(path, "session") == 1;
 }
 
 static void print_what_if(const struct screen *screen, struct json_object *paths)
 {
-	struct json_object *answer = what_if_judge(paths, first_ends, NULL);
+	struct json_object *answer = what_if_evaluate(paths, is_on_session_1, NULL);
 
 	what_if_print(screen, answer);
 	json_object_put(answer);
@@ -313,7 +313,7 @@ static void print_what_if(const struct screen *screen, struct json_object *paths
 	"{\"map\":\"" map "\",\"session\":" session ",\"portal\":\"" portal "\"," more "}"
 #define USABLE "\"usable\":true"
 
-static void what_would_be_lost_is_named(void **state)
+static void what_if_lists_affected_maps(void **state)
 {
 	check(print_what_if,
 	      "{\"paths\":[" PATH("all", "1", "a", USABLE) "," PATH("all", "2", "b", "\"usable\":false") ","
@@ -344,13 +344,13 @@ static void check_interface(const char *session, const char *wanted)
 	json_object_put(parsed);
 }
 
-static void a_session_leaves_by_the_interface_that_the_daemon_tells(void **state)
+static void reported_interface_overrides_local_address(void **state)
 {
 	check_interface("{\"local\":\"127.0.0.1:5\"}", "lo");
 	check_interface("{\"local\":\"127.0.0.1:5\",\"interface\":\"eth7\"}", "eth7");
 }
 
-static void an_event_is_a_line(void **state)
+static void event_is_printed_on_one_line(void **state)
 {
 	setenv("TZ", "UTC", 1);
 	tzset();
@@ -366,7 +366,7 @@ static void an_event_is_a_line(void **state)
 
 /* ---- text formatting ---- */
 
-static void sizes_are_human(void **state)
+static void sizes_are_human_readable(void **state)
 {
 	static const struct {
 		int64_t bytes;
@@ -388,7 +388,7 @@ static void sizes_are_human(void **state)
 	}
 }
 
-static void durations_are_human(void **state)
+static void durations_are_human_readable(void **state)
 {
 	static const struct {
 		int64_t us;
@@ -406,7 +406,7 @@ static void durations_are_human(void **state)
 	}
 }
 
-static void what_targets_say_is_printed_safely(void **state)
+static void control_characters_and_invalid_utf8_are_replaced(void **state)
 {
 	static const struct {
 		const char *text;
@@ -442,22 +442,22 @@ static void what_targets_say_is_printed_safely(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_map_is_a_tree),
-		cmocka_unit_test(a_map_without_a_path_tells_until_when_io_is_held),
+		cmocka_unit_test(map_is_printed_as_tree),
+		cmocka_unit_test(map_without_path_shows_queueing_deadline),
 		cmocka_unit_test(a_tree_without_utf8_is_ascii),
-		cmocka_unit_test(a_map_of_the_kernel_is_a_device),
-		cmocka_unit_test(reservations_are_trees),
-		cmocka_unit_test(keys_are_a_table),
-		cmocka_unit_test(maps_are_a_table),
-		cmocka_unit_test(status_names_problems_with_hints),
+		cmocka_unit_test(kernel_map_shows_its_device),
+		cmocka_unit_test(reservations_are_printed_as_trees),
+		cmocka_unit_test(keys_are_printed_as_table),
+		cmocka_unit_test(maps_are_printed_as_table),
+		cmocka_unit_test(status_lists_problems_with_hints),
 		cmocka_unit_test(status_lists_sessions_with_slow_failover),
-		cmocka_unit_test(status_begins_with_a_fence),
-		cmocka_unit_test(what_would_be_lost_is_named),
-		cmocka_unit_test(a_session_leaves_by_the_interface_that_the_daemon_tells),
-		cmocka_unit_test(an_event_is_a_line),
-		cmocka_unit_test(sizes_are_human),
-		cmocka_unit_test(durations_are_human),
-		cmocka_unit_test(what_targets_say_is_printed_safely),
+		cmocka_unit_test(status_of_fenced_node_starts_with_fence),
+		cmocka_unit_test(what_if_lists_affected_maps),
+		cmocka_unit_test(reported_interface_overrides_local_address),
+		cmocka_unit_test(event_is_printed_on_one_line),
+		cmocka_unit_test(sizes_are_human_readable),
+		cmocka_unit_test(durations_are_human_readable),
+		cmocka_unit_test(control_characters_and_invalid_utf8_are_replaced),
 	};
 
 	setlocale(LC_ALL, "C.UTF-8");

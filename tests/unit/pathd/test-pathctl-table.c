@@ -32,12 +32,12 @@ static const struct table table = {
 	.failed = "gone failed",
 	.degraded = "slow",
 	.columns = {
-		{ "ID", "id", cell_number, COLUMN_KEPT },
-		{ "TARGET", "target", NULL, COLUMN_FOLDED },
-		{ "STATE", "state", NULL, COLUMN_KEPT },
-		{ "I/O COUNT", "stats.ios", cell_number, COLUMN_SPARE },
-		{ "NOTE", "note", NULL, COLUMN_FOLDED },
-		{ "WELL", "well", cell_yes, COLUMN_SPARE },
+		{ "ID", "id", cell_number, COLUMN_REQUIRED },
+		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
+		{ "STATE", "state", NULL, COLUMN_REQUIRED },
+		{ "I/O COUNT", "stats.ios", cell_number, COLUMN_OPTIONAL },
+		{ "NOTE", "note", NULL, COLUMN_WRAPPED },
+		{ "WELL", "well", cell_yes, COLUMN_OPTIONAL },
 	},
 };
 
@@ -68,7 +68,7 @@ static void check(const char *text, struct screen screen, const char *expected)
 	free(output);
 }
 
-static void programs_get_whole_lines_in_the_order_of_the_daemon(void **state)
+static void non_terminal_output_is_unwrapped_and_unsorted(void **state)
 {
 	check(rows_text, (struct screen){ 0 },
 	      "ID  TARGET  STATE   I/O COUNT  NOTE  WELL\n"
@@ -79,7 +79,7 @@ static void programs_get_whole_lines_in_the_order_of_the_daemon(void **state)
 	check("{\"rows\":[]}", (struct screen){ 0 }, "nothing\n");
 }
 
-static void on_a_terminal_the_worst_come_first(void **state)
+static void terminal_output_lists_failed_rows_first(void **state)
 {
 	check(rows_text, (struct screen){ .width = 80 },
 	      "ID  TARGET  STATE   I/O COUNT  NOTE  WELL\n"
@@ -89,7 +89,7 @@ static void on_a_terminal_the_worst_come_first(void **state)
 	      "4   d       up              7  ?[2J  no\n");
 }
 
-static void what_failed_is_red(void **state)
+static void failed_rows_are_red(void **state)
 {
 	char *output = print(rows_text, (struct screen){ .width = 80, .colour = true });
 	const char *red = strstr(output, "\x1b[31m3   c");
@@ -102,7 +102,7 @@ static void what_failed_is_red(void **state)
 }
 
 /* Asserts that all lines fit in @width and that the wrapped second column adds up to LONG_NAME. */
-static void check_folded(const char *output, size_t width)
+static void check_wrapped(const char *output, size_t width)
 {
 	char name[100] = "";
 	char *copy = strdup(output);
@@ -118,7 +118,7 @@ static void check_folded(const char *output, size_t width)
 	free(copy);
 }
 
-static void long_names_are_folded_and_nothing_is_cut(void **state)
+static void long_names_are_wrapped_not_truncated(void **state)
 {
 	static const char text[] = "{\"rows\":[" ROW("1", LONG_NAME, "up", "") "]}";
 	static const size_t widths[] = { 40, 79, 80 };
@@ -126,12 +126,12 @@ static void long_names_are_folded_and_nothing_is_cut(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(widths); i++) {
 		char *output = print(text, (struct screen){ .width = (unsigned int)widths[i] });
 
-		check_folded(output, widths[i]);
+		check_wrapped(output, widths[i]);
 		free(output);
 	}
 }
 
-static void what_can_be_spared_is_left_out_from_the_right(void **state)
+static void optional_columns_are_dropped_from_the_right(void **state)
 {
 	check(rows_text, (struct screen){ .width = 41 },
 	      "ID  TARGET  STATE   I/O COUNT  NOTE  WELL\n"
@@ -160,12 +160,12 @@ static void columns_are_chosen_by_name(void **state)
 }
 
 /* Any field of the daemon's reply can be shown, even if it has no predefined column. */
-static void fields_of_the_interface_are_columns_too(void **state)
+static void interface_fields_can_be_selected_as_columns(void **state)
 {
 	static const struct {
 		const char *type;
 		const char *path;
-		bool there;
+		bool exists;
 	} rows[] = {
 		{ "Map", "state", true },
 		{ "Map", "stats.ios", true },
@@ -180,7 +180,7 @@ static void fields_of_the_interface_are_columns_too(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		if (fields_have(rows[i].type, rows[i].path, strlen(rows[i].path)) != rows[i].there)
+		if (fields_have(rows[i].type, rows[i].path, strlen(rows[i].path)) != rows[i].exists)
 			fail_msg("%s of %s", rows[i].path, rows[i].type);
 	check("{\"rows\":[{\"id\":1,\"last_error\":\"gone\",\"agreed\":{\"data_digest\":true}},"
 	      "{\"id\":2,\"last_error\":\"\"}]}",
@@ -193,13 +193,13 @@ static void fields_of_the_interface_are_columns_too(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(programs_get_whole_lines_in_the_order_of_the_daemon),
-		cmocka_unit_test(on_a_terminal_the_worst_come_first),
-		cmocka_unit_test(what_failed_is_red),
-		cmocka_unit_test(long_names_are_folded_and_nothing_is_cut),
-		cmocka_unit_test(what_can_be_spared_is_left_out_from_the_right),
+		cmocka_unit_test(non_terminal_output_is_unwrapped_and_unsorted),
+		cmocka_unit_test(terminal_output_lists_failed_rows_first),
+		cmocka_unit_test(failed_rows_are_red),
+		cmocka_unit_test(long_names_are_wrapped_not_truncated),
+		cmocka_unit_test(optional_columns_are_dropped_from_the_right),
 		cmocka_unit_test(columns_are_chosen_by_name),
-		cmocka_unit_test(fields_of_the_interface_are_columns_too),
+		cmocka_unit_test(interface_fields_can_be_selected_as_columns),
 	};
 
 	setlocale(LC_ALL, "C.UTF-8");

@@ -25,7 +25,7 @@
 
 /* A fake daemon that records one call and sends canned replies. */
 struct daemon {
-	char folder[64];
+	char dir[64];
 	char path[96];
 	int listener;
 	pthread_t thread;
@@ -57,14 +57,14 @@ static void *serve(void *owner)
 	return NULL;
 }
 
-static void begin(struct daemon *daemon, const char *answer)
+static void daemon_start(struct daemon *daemon, const char *answer)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 
 	memset(daemon, 0, sizeof(*daemon));
-	strcpy(daemon->folder, "/tmp/pathctl-test-XXXXXX");
-	assert_non_null(mkdtemp(daemon->folder));
-	snprintf(daemon->path, sizeof(daemon->path), "%s/pathd.sock", daemon->folder);
+	strcpy(daemon->dir, "/tmp/pathctl-test-XXXXXX");
+	assert_non_null(mkdtemp(daemon->dir));
+	snprintf(daemon->path, sizeof(daemon->path), "%s/pathd.sock", daemon->dir);
 	strcpy(address.sun_path, daemon->path);
 	daemon->answer = answer;
 	daemon->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -73,14 +73,14 @@ static void begin(struct daemon *daemon, const char *answer)
 	assert_int_equal(pthread_create(&daemon->thread, NULL, serve, daemon), 0);
 }
 
-static void end(struct daemon *daemon)
+static void daemon_stop(struct daemon *daemon)
 {
 	/* Wake the thread from accept() in case pathctl never connected. */
 	shutdown(daemon->listener, SHUT_RDWR);
 	pthread_join(daemon->thread, NULL);
 	close(daemon->listener);
 	unlink(daemon->path);
-	rmdir(daemon->folder);
+	rmdir(daemon->dir);
 }
 
 struct run {
@@ -255,10 +255,10 @@ static void check_change(void **state)
 	struct daemon daemon;
 	struct run run;
 
-	begin(&daemon, "{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":true,"
+	daemon_start(&daemon, "{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":true,"
 		       "\"detail\":\"done\"}]}}\0");
 	run = run_line(row->line, daemon.path);
-	end(&daemon);
+	daemon_stop(&daemon);
 	assert_string_equal(daemon.call, row->call);
 	assert_int_equal(run.status, STATUS_DONE);
 	assert_string_equal(run.out, "data: done\n");
@@ -271,9 +271,9 @@ static void check_call(void **state)
 	struct daemon daemon;
 	struct run run;
 
-	begin(&daemon, "{\"parameters\":{}}\0");
+	daemon_start(&daemon, "{\"parameters\":{}}\0");
 	run = run_line(row->line, daemon.path);
-	end(&daemon);
+	daemon_stop(&daemon);
 	assert_string_equal(daemon.call, row->call);
 	assert_int_equal(run.status, STATUS_DONE);
 	assert_string_equal(run.errors, "");
@@ -282,7 +282,7 @@ static void check_call(void **state)
 
 /* ---- output and exit status ---- */
 
-struct end_row {
+struct exit_row {
 	const char *name;
 	const char *line;
 	const char *answer;
@@ -307,7 +307,7 @@ struct end_row {
 	"\"paths_usable\":3},\"problems\":[" problems "]}}\0"
 #define NUMBERS " | maps_ok=1;;;0;2 paths_usable=3;;;0;4\n"
 
-static const struct end_row end_rows[] = {
+static const struct exit_row exit_rows[] = {
 	{ "monitoring: ok", "status --check", DAEMON("ok", ""), 0,
 	  "pathd ok: 2 maps, 3 of 4 paths usable" NUMBERS, "" },
 	{ "monitoring: degraded is 1", "--ascii status --check",
@@ -464,15 +464,15 @@ static const struct end_row end_rows[] = {
 	  STATUS_FAILED, "", "pathctl: subscription: too slow\nhint: h\n" },
 };
 
-static void check_end(void **state)
+static void check_exit(void **state)
 {
-	const struct end_row *row = *state;
+	const struct exit_row *row = *state;
 	struct daemon daemon;
 	struct run run;
 
-	begin(&daemon, row->answer);
+	daemon_start(&daemon, row->answer);
 	run = run_line(row->line, daemon.path);
-	end(&daemon);
+	daemon_stop(&daemon);
 	assert_int_equal(run.status, row->status);
 	assert_string_equal(run.errors, row->errors);
 	assert_string_equal(run.out, row->out);
@@ -493,15 +493,15 @@ static void no_daemon_is_status_3(void **state)
 	run_free(&run);
 }
 
-static void a_silent_daemon_is_given_up(void **state)
+static void unresponsive_daemon_times_out(void **state)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
-	char folder[] = "/tmp/pathctl-test-XXXXXX";
+	char dir[] = "/tmp/pathctl-test-XXXXXX";
 	struct run run;
 	int listener;
 
-	assert_non_null(mkdtemp(folder));
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s/s", folder);
+	assert_non_null(mkdtemp(dir));
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/s", dir);
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(listen(listener, 1), 0);
@@ -514,7 +514,7 @@ static void a_silent_daemon_is_given_up(void **state)
 	run_free(&run);
 	close(listener);
 	unlink(address.sun_path);
-	rmdir(folder);
+	rmdir(dir);
 }
 
 /* ---- terminals ---- */
@@ -540,7 +540,7 @@ static void run_on_terminal(const char *const *words, int count, int lines, char
 	close(terminal);
 }
 
-static void a_terminal_has_width_and_colour(void **state)
+static void terminal_width_and_no_color_are_honoured(void **state)
 {
 	static const char answer[] =
 		"{\"parameters\":{\"maps\":[{\"name\":\"a\",\"state\":\"ok\"},"
@@ -552,12 +552,12 @@ static void a_terminal_has_width_and_colour(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(no_color); i++) {
 		struct daemon daemon;
 
-		begin(&daemon, answer);
+		daemon_start(&daemon, answer);
 		setenv("NO_COLOR", no_color[i], 1);
 		run_on_terminal((const char *const[]){ "pathctl", "map", "list", "--socket",
 						       daemon.path },
 				5, 3, output);
-		end(&daemon);
+		daemon_stop(&daemon);
 		assert_non_null(strstr(output, "MAP  DEVICE  STATE    SIZE  PATHS"));
 		assert_null(strstr(output, "IDENTITY"));
 		assert_non_null(strstr(output, i == 0 ? "\x1b[31mb " : "\nb "));
@@ -576,7 +576,7 @@ static void write_file(const char *path, const char *text, mode_t mode)
 	chmod(path, mode);
 }
 
-static void secrets_come_from_files(void **state)
+static void secrets_are_read_from_files(void **state)
 {
 	char line[256];
 	struct daemon daemon;
@@ -584,9 +584,9 @@ static void secrets_come_from_files(void **state)
 	char one[80];
 	char two[80];
 
-	begin(&daemon, "{\"parameters\":{}}\0");
-	snprintf(one, sizeof(one), "%s/one", daemon.folder);
-	snprintf(two, sizeof(two), "%s/two", daemon.folder);
+	daemon_start(&daemon, "{\"parameters\":{}}\0");
+	snprintf(one, sizeof(one), "%s/one", daemon.dir);
+	snprintf(two, sizeof(two), "%s/two", daemon.dir);
 	write_file(one, "initiator-sec\n", 0600);
 	write_file(two, "target-secret", 0640);
 	snprintf(line, sizeof(line),
@@ -595,7 +595,7 @@ static void secrets_come_from_files(void **state)
 	run = run_line(line, daemon.path);
 	unlink(one);
 	unlink(two);
-	end(&daemon);
+	daemon_stop(&daemon);
 	assert_int_equal(run.status, STATUS_DONE);
 	assert_string_equal(daemon.call,
 			    CALL("Login",
@@ -609,12 +609,12 @@ int main(void)
 {
 	const struct CMUnitTest single[] = {
 		cmocka_unit_test(no_daemon_is_status_3),
-		cmocka_unit_test(a_silent_daemon_is_given_up),
-		cmocka_unit_test(a_terminal_has_width_and_colour),
-		cmocka_unit_test(secrets_come_from_files),
+		cmocka_unit_test(unresponsive_daemon_times_out),
+		cmocka_unit_test(terminal_width_and_no_color_are_honoured),
+		cmocka_unit_test(secrets_are_read_from_files),
 	};
 	struct CMUnitTest changes[ARRAY_SIZE(change_rows)] = { 0 };
-	struct CMUnitTest tests[ARRAY_SIZE(call_rows) + ARRAY_SIZE(end_rows)] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(call_rows) + ARRAY_SIZE(exit_rows)] = { 0 };
 	int failed = cmocka_run_group_tests_name("pathctl", single, NULL, NULL);
 
 	for (size_t i = 0; i < ARRAY_SIZE(call_rows); i++) {
@@ -622,12 +622,12 @@ int main(void)
 		tests[i].test_func = check_call;
 		tests[i].initial_state = (void *)&call_rows[i];
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(end_rows); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(exit_rows); i++) {
 		struct CMUnitTest *test = &tests[ARRAY_SIZE(call_rows) + i];
 
-		test->name = end_rows[i].name;
-		test->test_func = check_end;
-		test->initial_state = (void *)&end_rows[i];
+		test->name = exit_rows[i].name;
+		test->test_func = check_exit;
+		test->initial_state = (void *)&exit_rows[i];
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(change_rows); i++) {
 		changes[i].name = change_rows[i].line;

@@ -77,7 +77,7 @@ static void check_out(void **state)
 	assert_int_equal(reply.sense[13], row->sense & 0xff);
 }
 
-static void results_become_status(void **state)
+static void errno_maps_to_scsi_status(void **state)
 {
 	static const struct {
 		int result;
@@ -105,7 +105,7 @@ static void results_become_status(void **state)
 
 /* ---- PERSISTENT RESERVE IN ---- */
 
-static void keys_are_listed(void **state)
+static void read_keys_lists_each_registration(void **state)
 {
 	struct json_object *reservation = json_tokener_parse(
 		"{\"generation\":7,\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
@@ -125,7 +125,7 @@ static void keys_are_listed(void **state)
 	json_object_put(reservation);
 }
 
-static void the_reservation_is_told(void **state)
+static void read_reservation_returns_holder_and_type(void **state)
 {
 	struct json_object *held =
 		json_tokener_parse("{\"generation\":7,\"type\":\"write-exclusive-registrants\","
@@ -148,17 +148,17 @@ static void the_reservation_is_told(void **state)
 	json_object_put(none);
 }
 
-static void capabilities_are_cut_to_pathds(void **state)
+static void capabilities_are_limited_to_what_pathd_supports(void **state)
 {
 	/* LIO's response, which has more capabilities than the helper passes on. */
-	static const uint8_t unit[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
+	static const uint8_t from_target[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
 	static const uint8_t expected[] = { 0x00, 0x08, 0x00, 0x80, 0xe0, 0x01, 0x00, 0x00 };
 	struct pr_reply reply = { 0 };
 
-	pr_reply_capabilities(&reply, unit, sizeof(unit), 255);
+	pr_reply_capabilities(&reply, from_target, sizeof(from_target), 255);
 	assert_int_equal(reply.length, 8);
 	assert_memory_equal(reply.data, expected, 8);
-	pr_reply_capabilities(&reply, unit, 3, 255);
+	pr_reply_capabilities(&reply, from_target, 3, 255);
 	assert_int_equal(reply.status, 0x02);
 }
 
@@ -209,7 +209,7 @@ static void send_with(int connection, const void *bytes, size_t length, const ch
 		close(fds[i]);
 }
 
-struct talk_row {
+struct protocol_row {
 	const char *name;
 	uint32_t features;
 	uint8_t cdb[PR_CDB_BYTES];
@@ -220,7 +220,7 @@ struct talk_row {
 	bool answered;
 };
 
-static const struct talk_row talk_rows[] = {
+static const struct protocol_row protocol_rows[] = {
 	{ "it ends with QEMU", 0, { 0 }, 0, 0, 0, 0, false },
 	{ "features that nobody has", 1, { 0 }, 0, 0, 0, -EPROTO, false },
 	{ "a descriptor that is no disk", 0, { 0x5e, 0, [8] = 255 }, 16, 1, 0, 0, true },
@@ -233,9 +233,9 @@ static const struct talk_row talk_rows[] = {
 	{ "half a parameter list", 0, { 0x5f, 0, [8] = 24 }, 16, 1, 23, -EPROTO, false },
 };
 
-static void check_talk(void **state)
+static void check_protocol(void **state)
 {
-	const struct talk_row *row = *state;
+	const struct protocol_row *row = *state;
 	const uint8_t zeros[24] = { 0 };
 	uint8_t answer[8 + PR_SENSE_BYTES + 1];
 	uint8_t features[4];
@@ -285,9 +285,9 @@ static void check_talk(void **state)
 		"Change", "{\"parameters\":{\"results\":[{\"ok\":true}]}}" \
 	}
 
-struct whole_row {
+struct end_to_end_row {
 	const char *name;
-	struct fake_answer answers[FAKE_ANSWERS_MAX];
+	struct fake_reply answers[FAKE_REPLIES_MAX];
 	uint8_t cdb[PR_CDB_BYTES];
 	uint64_t service_key;
 	uint8_t status;
@@ -295,7 +295,7 @@ struct whole_row {
 	const char *calls; /* substring of the daemon calls */
 };
 
-static const struct whole_row whole_rows[] = {
+static const struct end_to_end_row end_to_end_rows[] = {
 	{ "a guest registers the host's key",
 	  { MAPS("loop0"), NODE, DONE },
 	  { 0x5f, 0, [8] = 24 },
@@ -336,9 +336,9 @@ static const struct whole_row whole_rows[] = {
 	  "ListMaps" },
 };
 
-static void check_whole(void **state)
+static void check_end_to_end(void **state)
 {
-	const struct whole_row *row = *state;
+	const struct end_to_end_row *row = *state;
 	uint8_t parameters[24] = { 0 };
 	uint8_t answer[8 + PR_SENSE_BYTES];
 	uint8_t features[4] = { 0 };
@@ -384,19 +384,19 @@ static void add(struct CMUnitTest *test, const char *name, void (*run)(void **),
 int main(void)
 {
 	struct CMUnitTest
-		tests[4 + ARRAY_SIZE(out_rows) + ARRAY_SIZE(talk_rows) + ARRAY_SIZE(whole_rows)] = {
-			cmocka_unit_test(results_become_status),
-			cmocka_unit_test(keys_are_listed),
-			cmocka_unit_test(the_reservation_is_told),
-			cmocka_unit_test(capabilities_are_cut_to_pathds),
+		tests[4 + ARRAY_SIZE(out_rows) + ARRAY_SIZE(protocol_rows) + ARRAY_SIZE(end_to_end_rows)] = {
+			cmocka_unit_test(errno_maps_to_scsi_status),
+			cmocka_unit_test(read_keys_lists_each_registration),
+			cmocka_unit_test(read_reservation_returns_holder_and_type),
+			cmocka_unit_test(capabilities_are_limited_to_what_pathd_supports),
 		};
 	struct CMUnitTest *next = tests + 4;
 
 	for (size_t i = 0; i < ARRAY_SIZE(out_rows); i++)
 		add(next++, out_rows[i].name, check_out, &out_rows[i]);
-	for (size_t i = 0; i < ARRAY_SIZE(talk_rows); i++)
-		add(next++, talk_rows[i].name, check_talk, &talk_rows[i]);
-	for (size_t i = 0; i < ARRAY_SIZE(whole_rows); i++)
-		add(next++, whole_rows[i].name, check_whole, &whole_rows[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(protocol_rows); i++)
+		add(next++, protocol_rows[i].name, check_protocol, &protocol_rows[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(end_to_end_rows); i++)
+		add(next++, end_to_end_rows[i].name, check_end_to_end, &end_to_end_rows[i]);
 	return cmocka_run_group_tests_name("QEMU's helper", tests, NULL, NULL);
 }

@@ -30,15 +30,15 @@
 	"node.conn[0].port = 3260\n"                                                               \
 	"# END RECORD\n"
 
-static int make_folder(void **state)
+static int make_dir(void **state)
 {
-	char *folder = strdup("/tmp/record-test-XXXXXX");
+	char *dir = strdup("/tmp/record-test-XXXXXX");
 
-	*state = mkdtemp(folder);
+	*state = mkdtemp(dir);
 	return *state ? 0 : -1;
 }
 
-static int remove_folder(void **state)
+static int remove_dir(void **state)
 {
 	char command[128];
 
@@ -47,11 +47,11 @@ static int remove_folder(void **state)
 	return system(command);
 }
 
-static const char *below(const char *folder, const char *name)
+static const char *path_in(const char *dir, const char *name)
 {
 	static char path[512];
 
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	snprintf(path, sizeof(path), "%s/%s", dir, name);
 	return path;
 }
 
@@ -62,16 +62,16 @@ static bool is_file(const char *path)
 	return stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
-static void put_file(const char *folder, const char *name, const char *text)
+static void put_file(const char *dir, const char *name, const char *text)
 {
 	char path[512];
 	FILE *file;
 
 	for (const char *slash = strchr(name, '/'); slash; slash = strchr(slash + 1, '/')) {
-		snprintf(path, sizeof(path), "%s/%.*s", folder, (int)(slash - name), name);
+		snprintf(path, sizeof(path), "%s/%.*s", dir, (int)(slash - name), name);
 		mkdir(path, 0755);
 	}
-	file = fopen(below(folder, name), "we");
+	file = fopen(path_in(dir, name), "we");
 	assert_non_null(file);
 	fputs(text, file);
 	fclose(file);
@@ -96,7 +96,7 @@ static struct record *new_node(const char *tag)
 	return record;
 }
 
-static void text_comes_back(void **state)
+static void record_text_round_trips(void **state)
 {
 	cleanup(record_freep) struct record *record = parsed(NODE_TEXT);
 	cleanup(freep) char *text = record_format(record, RECORD_FILE);
@@ -108,7 +108,7 @@ static void text_comes_back(void **state)
 	assert_string_equal(record_get(record, "no.such.key"), "");
 }
 
-static void a_new_line_has_its_place(void **state)
+static void new_key_is_inserted_in_standard_order(void **state)
 {
 	cleanup(record_freep) struct record *record = parsed(NODE_TEXT);
 	cleanup(freep) char *text = NULL;
@@ -162,15 +162,15 @@ static void secrets_are_shown_on_request(void **state)
 
 static void new_records_follow_iscsid_conf(void **state)
 {
-	const char *folder = *state;
+	const char *dir = *state;
 	cleanup(record_freep) struct record *record = record_new(RECORD_NODE);
 
-	put_file(folder, "iscsid.conf",
+	put_file(dir, "iscsid.conf",
 		 "iscsid.startup = /bin/true\n"
 		 "# node.startup = manual\nnode.startup = automatic\n"
 		 "node.session.auth.username = joe\n");
-	assert_int_equal(record_read_defaults(record, below(folder, "iscsid.conf"), NULL), 0);
-	assert_int_equal(record_read_defaults(record, below(folder, "missing"), NULL), 0);
+	assert_int_equal(record_read_defaults(record, path_in(dir, "iscsid.conf"), NULL), 0);
+	assert_int_equal(record_read_defaults(record, path_in(dir, "missing"), NULL), 0);
 	assert_string_equal(record_get(record, "node.startup"), "automatic");
 	assert_string_equal(record_get(record, "node.session.auth.username"), "joe");
 	assert_string_equal(record_get(record, "iscsid.startup"), "");
@@ -178,16 +178,16 @@ static void new_records_follow_iscsid_conf(void **state)
 
 static void both_layouts_are_read(void **state)
 {
-	const char *folder = *state;
+	const char *dir = *state;
 	cleanup(record_list_free) struct record_list list = { 0 };
 
-	put_file(folder, "nodes/" TARGET "/192.0.2.10,3260,1/default", NODE_TEXT);
-	put_file(folder, "nodes/" TARGET "/192.0.2.10,3260,1/san1", NODE_TEXT);
-	put_file(folder, "nodes/" TARGET "/192.0.2.11,3260", NODE_TEXT);
-	put_file(folder, "nodes/" TARGET "/192.0.2.12,3260,1/default", "node.name = x\n");
-	put_file(folder, "nodes/" TARGET "/192.0.2.13,3260,1/default", "");
-	mkdir(below(folder, "nodes/" TARGET "/192.0.2.14,3260,1"), 0700);
-	assert_int_equal(record_list_read(folder, RECORD_NODE, &list, NULL), 0);
+	put_file(dir, "nodes/" TARGET "/192.0.2.10,3260,1/default", NODE_TEXT);
+	put_file(dir, "nodes/" TARGET "/192.0.2.10,3260,1/san1", NODE_TEXT);
+	put_file(dir, "nodes/" TARGET "/192.0.2.11,3260", NODE_TEXT);
+	put_file(dir, "nodes/" TARGET "/192.0.2.12,3260,1/default", "node.name = x\n");
+	put_file(dir, "nodes/" TARGET "/192.0.2.13,3260,1/default", "");
+	mkdir(path_in(dir, "nodes/" TARGET "/192.0.2.14,3260,1"), 0700);
+	assert_int_equal(record_list_read(dir, RECORD_NODE, &list, NULL), 0);
 	assert_int_equal(list.count, 3);
 	assert_int_equal(list.complaint_count, 2);
 	assert_string_equal(list.complaints[0], "nodes/" TARGET "/192.0.2.12,3260,1/default: "
@@ -196,71 +196,71 @@ static void both_layouts_are_read(void **state)
 						"has no line KEY = VALUE");
 }
 
-static void sources_are_read_without_their_links(void **state)
+static void discovery_records_are_read_without_node_links(void **state)
 {
-	const char *folder = *state;
+	const char *dir = *state;
 	const char *text = "discovery.sendtargets.address = 192.0.2.10\n";
 	cleanup(record_list_free) struct record_list list = { 0 };
 
-	put_file(folder, "send_targets/192.0.2.10,3260/st_config", text);
-	put_file(folder, "send_targets/192.0.2.11,3260", text);
-	put_file(folder, "nodes/x", "");
+	put_file(dir, "send_targets/192.0.2.10,3260/st_config", text);
+	put_file(dir, "send_targets/192.0.2.11,3260", text);
+	put_file(dir, "nodes/x", "");
 	assert_int_equal(
-		symlink("../../nodes/x", below(folder, "send_targets/192.0.2.10,3260/x,1")), 0);
-	assert_int_equal(record_list_read(folder, RECORD_SENDTARGETS, &list, NULL), 0);
+		symlink("../../nodes/x", path_in(dir, "send_targets/192.0.2.10,3260/x,1")), 0);
+	assert_int_equal(record_list_read(dir, RECORD_SENDTARGETS, &list, NULL), 0);
 	assert_int_equal(list.count, 2);
 	assert_int_equal(list.complaint_count, 0);
-	assert_int_equal(record_delete(folder, list.records[0], NULL), 0);
-	assert_int_not_equal(access(below(folder, "send_targets/192.0.2.10,3260"), F_OK), 0);
-	assert_int_equal(record_delete(folder, list.records[1], NULL), 0);
-	assert_int_equal(access(below(folder, "nodes/x"), F_OK), 0);
+	assert_int_equal(record_delete(dir, list.records[0], NULL), 0);
+	assert_int_not_equal(access(path_in(dir, "send_targets/192.0.2.10,3260"), F_OK), 0);
+	assert_int_equal(record_delete(dir, list.records[1], NULL), 0);
+	assert_int_equal(access(path_in(dir, "nodes/x"), F_OK), 0);
 }
 
-static void a_saved_node_is_found_again(void **state)
+static void saved_node_can_be_listed_and_deleted(void **state)
 {
-	const char *folder = *state;
+	const char *dir = *state;
 	const char *path = "nodes/" TARGET "/192.0.2.10,3260,1/default";
 	const char *link = "static/" TARGET ",192.0.2.10,3260,1,default";
 	cleanup(record_freep) struct record *record = new_node("1");
 	cleanup(record_list_free) struct record_list list = { 0 };
 	struct stat status;
 
-	assert_int_equal(record_save(folder, record, NULL), 0);
-	assert_int_equal(stat(below(folder, path), &status), 0);
+	assert_int_equal(record_save(dir, record, NULL), 0);
+	assert_int_equal(stat(path_in(dir, path), &status), 0);
 	assert_int_equal(status.st_mode & 0777, 0600);
-	assert_int_equal(stat(below(folder, link), &status), 0);
+	assert_int_equal(stat(path_in(dir, link), &status), 0);
 	assert_true(S_ISDIR(status.st_mode));
-	assert_int_equal(record_list_read(folder, RECORD_NODE, &list, NULL), 0);
+	assert_int_equal(record_list_read(dir, RECORD_NODE, &list, NULL), 0);
 	assert_int_equal(list.count, 1);
-	assert_int_equal(record_delete(folder, list.records[0], NULL), 0);
-	assert_int_not_equal(access(below(folder, "nodes/" TARGET), F_OK), 0);
-	assert_int_not_equal(lstat(below(folder, link), &status), 0);
-	assert_int_equal(access(below(folder, "nodes"), F_OK), 0);
-	assert_int_equal(record_delete(folder, list.records[0], NULL), -ENOENT);
+	assert_int_equal(record_delete(dir, list.records[0], NULL), 0);
+	assert_int_not_equal(access(path_in(dir, "nodes/" TARGET), F_OK), 0);
+	assert_int_not_equal(lstat(path_in(dir, link), &status), 0);
+	assert_int_equal(access(path_in(dir, "nodes"), F_OK), 0);
+	assert_int_equal(record_delete(dir, list.records[0], NULL), -ENOENT);
 }
 
-static void a_node_moves_when_it_gets_its_tag(void **state)
+static void node_file_moves_when_tpgt_is_set(void **state)
 {
-	const char *folder = *state;
+	const char *dir = *state;
 	cleanup(record_freep) struct record *record = new_node("-1");
 
-	assert_int_equal(record_save(folder, record, NULL), 0);
-	assert_int_equal(access(below(folder, "nodes/" TARGET "/192.0.2.10,3260"), F_OK), 0);
+	assert_int_equal(record_save(dir, record, NULL), 0);
+	assert_int_equal(access(path_in(dir, "nodes/" TARGET "/192.0.2.10,3260"), F_OK), 0);
 	record_set(record, "node.tpgt", "2", NULL);
 	record_set(record, "node.discovery_type", "send_targets", NULL);
 	record_set(record, "node.discovery_address", "192.0.2.9", NULL);
 	record_set(record, "node.discovery_port", "3260", NULL);
-	assert_int_equal(record_save(folder, record, NULL), 0);
-	assert_int_not_equal(access(below(folder, "nodes/" TARGET "/192.0.2.10,3260"), F_OK), 0);
-	assert_int_equal(access(below(folder, "nodes/" TARGET "/192.0.2.10,3260,2/default"), F_OK),
+	assert_int_equal(record_save(dir, record, NULL), 0);
+	assert_int_not_equal(access(path_in(dir, "nodes/" TARGET "/192.0.2.10,3260"), F_OK), 0);
+	assert_int_equal(access(path_in(dir, "nodes/" TARGET "/192.0.2.10,3260,2/default"), F_OK),
 			 0);
-	assert_int_equal(access(below(folder, "send_targets/192.0.2.9,3260/" TARGET
+	assert_int_equal(access(path_in(dir, "send_targets/192.0.2.9,3260/" TARGET
 					      ",192.0.2.10,3260,2,default"),
 				F_OK),
 			 0);
 }
 
-static void a_long_name_has_its_file(void **state)
+static void longest_target_name_can_be_saved(void **state)
 {
 	cleanup(record_freep) struct record *record = new_node("1");
 	char name[224] = "iqn.2026-01.org.example:";
@@ -274,20 +274,20 @@ static void a_long_name_has_its_file(void **state)
  * Older versions store a discovery record as a file where newer ones use a directory. The file may
  * contain a secret, so it must be kept.
  */
-static void a_source_outlives_its_nodes_link(void **state)
+static void saving_node_keeps_old_style_discovery_record(void **state)
 {
-	const char *folder = *state;
+	const char *dir = *state;
 	cleanup(record_freep) struct record *record = new_node("1");
 
-	put_file(folder, "send_targets/192.0.2.9,3260", "discovery.sendtargets.address = 192.0.2.9\n");
+	put_file(dir, "send_targets/192.0.2.9,3260", "discovery.sendtargets.address = 192.0.2.9\n");
 	record_set(record, "node.discovery_type", "send_targets", NULL);
 	record_set(record, "node.discovery_address", "192.0.2.9", NULL);
 	record_set(record, "node.discovery_port", "3260", NULL);
-	assert_int_equal(record_save(folder, record, NULL), 0);
-	assert_true(is_file(below(folder, "send_targets/192.0.2.9,3260")));
+	assert_int_equal(record_save(dir, record, NULL), 0);
+	assert_true(is_file(path_in(dir, "send_targets/192.0.2.9,3260")));
 }
 
-static void names_stay_below_the_folder(void **state)
+static void name_cannot_escape_record_directory(void **state)
 {
 	cleanup(record_freep) struct record *record = new_node("1");
 	struct fault fault = { 0 };
@@ -300,42 +300,42 @@ static void names_stay_below_the_folder(void **state)
 	assert_string_equal(fault.text, "node.name = <empty>: must be a name without '/'");
 }
 
-static void the_folder_with_records_is_taken(void **state)
+static void directory_with_records_is_selected(void **state)
 {
 	const char *root = *state;
-	cleanup(freep) char *first = record_folder(root);
+	cleanup(freep) char *first = record_directory(root);
 	cleanup(freep) char *second = NULL;
 
-	assert_string_equal(first, below(root, "etc/iscsi"));
+	assert_string_equal(first, path_in(root, "etc/iscsi"));
 	put_file(root, "var/lib/iscsi/ifaces/san1", "iface.iscsi_ifacename = san1\n");
-	second = record_folder(root);
-	assert_string_equal(second, below(root, "var/lib/iscsi"));
+	second = record_directory(root);
+	assert_string_equal(second, path_in(root, "var/lib/iscsi"));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(text_comes_back),
-		cmocka_unit_test(a_new_line_has_its_place),
+		cmocka_unit_test(record_text_round_trips),
+		cmocka_unit_test(new_key_is_inserted_in_standard_order),
 		cmocka_unit_test(wrong_settings_are_refused),
 		cmocka_unit_test(secrets_are_shown_on_request),
-		cmocka_unit_test_setup_teardown(new_records_follow_iscsid_conf, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(both_layouts_are_read, make_folder, remove_folder),
-		cmocka_unit_test_setup_teardown(sources_are_read_without_their_links, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(a_saved_node_is_found_again, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(a_node_moves_when_it_gets_its_tag, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(a_long_name_has_its_file, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(a_source_outlives_its_nodes_link, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(names_stay_below_the_folder, make_folder,
-						remove_folder),
-		cmocka_unit_test_setup_teardown(the_folder_with_records_is_taken, make_folder,
-						remove_folder),
+		cmocka_unit_test_setup_teardown(new_records_follow_iscsid_conf, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(both_layouts_are_read, make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(discovery_records_are_read_without_node_links, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(saved_node_can_be_listed_and_deleted, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(node_file_moves_when_tpgt_is_set, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(longest_target_name_can_be_saved, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(saving_node_keeps_old_style_discovery_record, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(name_cannot_escape_record_directory, make_dir,
+						remove_dir),
+		cmocka_unit_test_setup_teardown(directory_with_records_is_selected, make_dir,
+						remove_dir),
 	};
 
 	return cmocka_run_group_tests_name("records of open-iscsi", tests, NULL, NULL);

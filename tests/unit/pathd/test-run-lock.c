@@ -19,25 +19,25 @@
 static const struct row {
 	const char *name;
 	enum run_lock_role first;
-	bool stays;
+	bool first_keeps_lock;
 	enum run_lock_role second;
 	int code;
 } rows[] = {
 	{ "one daemon at a time", RUN_LOCK_PLAIN, true, RUN_LOCK_PLAIN, -EBUSY },
-	{ "an heir ends no daemon but an early one", RUN_LOCK_PLAIN, true, RUN_LOCK_HEIR, -EBUSY },
-	{ "a daemon starts anew", RUN_LOCK_HEIR, false, RUN_LOCK_PLAIN, 0 },
+	{ "an heir ends no daemon but an early one", RUN_LOCK_PLAIN, true, RUN_LOCK_SUCCESSOR, -EBUSY },
+	{ "a daemon starts anew", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_PLAIN, 0 },
 	{ "an early daemon starts anew", RUN_LOCK_EARLY, false, RUN_LOCK_EARLY, 0 },
-	{ "but not after its heir", RUN_LOCK_HEIR, false, RUN_LOCK_EARLY, -EALREADY },
+	{ "but not after its heir", RUN_LOCK_SUCCESSOR, false, RUN_LOCK_EARLY, -EALREADY },
 	{ "nor after any other", RUN_LOCK_PLAIN, false, RUN_LOCK_EARLY, -EALREADY },
 };
 
-static void remove_folder(const char *folder)
+static void remove_dir(const char *dir)
 {
 	static const char *const files[] = { "pathd.lock", "has-run", "" };
 	char path[64];
 
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
-		snprintf(path, sizeof(path), "%s/%s", folder, files[i]);
+		snprintf(path, sizeof(path), "%s/%s", dir, files[i]);
 		remove(path);
 	}
 }
@@ -45,20 +45,20 @@ static void remove_folder(const char *folder)
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	char folder[] = "/tmp/pathd-lock.XXXXXX";
+	char dir[] = "/tmp/pathd-lock.XXXXXX";
 	struct fault fault = { 0 };
 	int first, second;
 
-	assert_non_null(mkdtemp(folder));
-	first = run_lock_take(folder, row->first, &fault);
-	if (!row->stays)
+	assert_non_null(mkdtemp(dir));
+	first = run_lock_take(dir, row->first, &fault);
+	if (!row->first_keeps_lock)
 		close(first);
-	second = run_lock_take(folder, row->second, &fault);
-	if (row->stays)
+	second = run_lock_take(dir, row->second, &fault);
+	if (row->first_keeps_lock)
 		close(first);
 	if (second >= 0)
 		close(second);
-	remove_folder(folder);
+	remove_dir(dir);
 	assert_true(first >= 0);
 	assert_int_equal(second < 0 ? second : 0, row->code);
 }

@@ -72,7 +72,7 @@ static void check_row(void **state)
 	}
 }
 
-static void longest(void **state)
+static void secret_over_maximum_length_is_rejected(void **state)
 {
 	char text[SECRET_MAX + 1];
 	struct secret secret;
@@ -84,33 +84,33 @@ static void longest(void **state)
 	assert_int_equal(secret.length, 0);
 }
 
-struct folder {
+struct dir {
 	char path[40];
 	char key[64];
 	char file[64];
 };
 
-static int make_folder(void **state)
+static int make_dir(void **state)
 {
-	struct folder *folder = calloc(1, sizeof(*folder));
+	struct dir *dir = calloc(1, sizeof(*dir));
 
-	strcpy(folder->path, "/tmp/pathd-test-XXXXXX");
-	if (!mkdtemp(folder->path))
+	strcpy(dir->path, "/tmp/pathd-test-XXXXXX");
+	if (!mkdtemp(dir->path))
 		return -1;
-	snprintf(folder->key, sizeof(folder->key), "%s/secret.key", folder->path);
-	snprintf(folder->file, sizeof(folder->file), "%s/file", folder->path);
-	*state = folder;
+	snprintf(dir->key, sizeof(dir->key), "%s/secret.key", dir->path);
+	snprintf(dir->file, sizeof(dir->file), "%s/file", dir->path);
+	*state = dir;
 	return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_dir(void **state)
 {
-	struct folder *folder = *state;
+	struct dir *dir = *state;
 
-	unlink(folder->key);
-	unlink(folder->file);
-	rmdir(folder->path);
-	free(folder);
+	unlink(dir->key);
+	unlink(dir->file);
+	rmdir(dir->path);
+	free(dir);
 	return 0;
 }
 
@@ -124,24 +124,24 @@ static void write_file(const char *path, const char *bytes, size_t length, mode_
 	close(fd);
 }
 
-static void files(void **state)
+static void secret_file_must_not_be_world_readable(void **state)
 {
-	const struct folder *folder = *state;
+	const struct dir *dir = *state;
 	struct secret secret;
 	struct fault fault = { 0 };
 
-	write_file(folder->file, "abcdefghijkl\n", 13, 0640);
-	assert_int_equal(secret_read_file(folder->file, 0, &secret, &fault), 0);
+	write_file(dir->file, "abcdefghijkl\n", 13, 0640);
+	assert_int_equal(secret_read_file(dir->file, 0, &secret, &fault), 0);
 	assert_int_equal(secret.length, 12);
-	write_file(folder->file, "abcdefghijkl\n", 13, 0644);
-	assert_int_equal(secret_read_file(folder->file, 0, &secret, &fault), -EPERM);
+	write_file(dir->file, "abcdefghijkl\n", 13, 0644);
+	assert_int_equal(secret_read_file(dir->file, 0, &secret, &fault), -EPERM);
 	assert_int_equal(secret.length, 0);
 	assert_int_equal(secret_read_file("/nonexistent", 0, &secret, &fault), -ENOENT);
 }
 
-static void sealing(void **state)
+static void sealed_secret_round_trips_and_detects_tampering(void **state)
 {
-	const struct folder *folder = *state;
+	const struct dir *dir = *state;
 	cleanup(secret_key_freep) struct secret_key *key = NULL;
 	cleanup(secret_key_freep) struct secret_key *again = NULL;
 	struct secret secret = { "abcdefghijkl", 12 };
@@ -152,8 +152,8 @@ static void sealing(void **state)
 	struct fault fault = { 0 };
 	struct stat status;
 
-	assert_int_equal(secret_key_open(folder->path, &key, &fault), 0);
-	assert_int_equal(stat(folder->key, &status), 0);
+	assert_int_equal(secret_key_open(dir->path, &key, &fault), 0);
+	assert_int_equal(stat(dir->key, &status), 0);
 	assert_int_equal(status.st_mode & 07777, 0600);
 	assert_int_equal(secret_seal(key, &secret, &sealed, &fault), 0);
 	assert_int_equal(secret_seal(key, &secret, &second, &fault), 0);
@@ -161,7 +161,7 @@ static void sealing(void **state)
 	assert_memory_not_equal(sealed.nonce, second.nonce, sizeof(sealed.nonce));
 
 	/* A restarted daemon loads the same key. */
-	assert_int_equal(secret_key_open(folder->path, &again, &fault), 0);
+	assert_int_equal(secret_key_open(dir->path, &again, &fault), 0);
 	assert_int_equal(secret_unseal(again, &sealed, &opened, &fault), 0);
 	assert_true(secret_equal(&opened, &secret));
 	assert_int_equal(secret_unseal(again, &none, &opened, &fault), 0);
@@ -179,12 +179,12 @@ static void sealing(void **state)
  * Another AES-256-GCM implementation encrypted this secret. Existing databases must remain readable
  * if the crypto library changes.
  */
-static void sealed_elsewhere(void **state)
+static void secret_from_other_aes_implementation_is_unsealed(void **state)
 {
 	static const uint8_t key_bytes[32] = { 0,  1,  2,  3,  4,  5,  6,  7,  8,  9,  10,
 					       11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21,
 					       22, 23, 24, 25, 26, 27, 28, 29, 30, 31 };
-	const struct folder *folder = *state;
+	const struct dir *dir = *state;
 	const struct secret_sealed sealed = {
 		.nonce = { 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11 },
 		.tag = "\xee\x1e\x2e\xf4\x6b\xd3\xcc\xd6\xce\xd8\x21\x92\x95\x5e\x29\x06",
@@ -196,29 +196,29 @@ static void sealed_elsewhere(void **state)
 	struct fault fault = { 0 };
 	struct secret opened;
 
-	write_file(folder->key, (const char *)key_bytes, sizeof(key_bytes), 0600);
-	assert_int_equal(secret_key_open(folder->path, &key, &fault), 0);
+	write_file(dir->key, (const char *)key_bytes, sizeof(key_bytes), 0600);
+	assert_int_equal(secret_key_open(dir->path, &key, &fault), 0);
 	assert_int_equal(secret_unseal(key, &sealed, &opened, &fault), 0);
 	assert_true(secret_equal(&opened, &secret));
 }
 
-static void bad_keys(void **state)
+static void key_file_with_wrong_mode_or_size_is_rejected(void **state)
 {
-	const struct folder *folder = *state;
+	const struct dir *dir = *state;
 	struct secret_key *key = NULL;
 	struct fault fault = { 0 };
 	static const char bytes[33];
 
-	write_file(folder->key, bytes, 32, 0640);
-	assert_int_equal(secret_key_open(folder->path, &key, &fault), -EPERM);
-	write_file(folder->key, bytes, 31, 0600);
-	assert_int_equal(secret_key_open(folder->path, &key, &fault), -EUCLEAN);
-	write_file(folder->key, bytes, 33, 0600);
-	assert_int_equal(secret_key_open(folder->path, &key, &fault), -EUCLEAN);
+	write_file(dir->key, bytes, 32, 0640);
+	assert_int_equal(secret_key_open(dir->path, &key, &fault), -EPERM);
+	write_file(dir->key, bytes, 31, 0600);
+	assert_int_equal(secret_key_open(dir->path, &key, &fault), -EUCLEAN);
+	write_file(dir->key, bytes, 33, 0600);
+	assert_int_equal(secret_key_open(dir->path, &key, &fault), -EUCLEAN);
 	assert_null(key);
 }
 
-static void equality(void **state)
+static void comparison_checks_bytes_and_length(void **state)
 {
 	const struct secret a = { "abcdefghijkl", 12 };
 	const struct secret b = { "abcdefghijkm", 12 };
@@ -232,12 +232,12 @@ static void equality(void **state)
 int main(void)
 {
 	static const struct CMUnitTest others[] = {
-		cmocka_unit_test(longest),
-		cmocka_unit_test(equality),
-		cmocka_unit_test_setup_teardown(files, make_folder, remove_folder),
-		cmocka_unit_test_setup_teardown(sealing, make_folder, remove_folder),
-		cmocka_unit_test_setup_teardown(sealed_elsewhere, make_folder, remove_folder),
-		cmocka_unit_test_setup_teardown(bad_keys, make_folder, remove_folder),
+		cmocka_unit_test(secret_over_maximum_length_is_rejected),
+		cmocka_unit_test(comparison_checks_bytes_and_length),
+		cmocka_unit_test_setup_teardown(secret_file_must_not_be_world_readable, make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(sealed_secret_round_trips_and_detects_tampering, make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(secret_from_other_aes_implementation_is_unsealed, make_dir, remove_dir),
+		cmocka_unit_test_setup_teardown(key_file_with_wrong_mode_or_size_is_rejected, make_dir, remove_dir),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(rows)] = { 0 };
 

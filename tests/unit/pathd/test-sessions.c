@@ -34,7 +34,7 @@ static struct {
 	int events[2];      /* socket pair: the test's end, pathd's end */
 	int start_result;   /* result of the next START */
 	enum sysfs_session state;
-	bool breaks_later;  /* the session fails right after its state is read */
+	bool fails_after_read;  /* the session fails right after its state is read */
 	unsigned int hold_s; /* recovery_tmo */
 	uint32_t busy;      /* number of commands that never complete */
 	unsigned int sent;  /* number of PDUs sent */
@@ -49,7 +49,7 @@ void command_close(struct command_socket *command)
 {
 }
 
-bool command_renew(struct command_socket *command)
+bool command_refresh_transport(struct command_socket *command)
 {
 	return false;
 }
@@ -63,7 +63,7 @@ int module_load(const char *name, struct fault *fault)
  * Handles SET_PARAM. The parameter number is the third word of the request, and the value follows
  * the iscsi_uevent as text.
  */
-static void take_parameter(const uint8_t *message)
+static void handle_set_param(const uint8_t *message)
 {
 	uint32_t parameter;
 
@@ -80,7 +80,7 @@ int command_run(struct command_socket *command, struct netlink_batch *batch,
 	pthread_mutex_lock(&kernel.lock);
 	for (size_t i = 0; i < batch->count; i++) {
 		if (batch->commands[i] == NETLINK_SET_PARAMETER)
-			take_parameter(batch->bytes + at);
+			handle_set_param(batch->bytes + at);
 		at += netlink_message_step(batch->bytes + at, batch->length - at);
 		replies[i] = (struct netlink_reply){ .sid = SID, .host = HOST };
 		kernel.sent += batch->commands[i] == NETLINK_SEND_PDU;
@@ -99,7 +99,7 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 
 	pthread_mutex_lock(&kernel.lock);
 	state = kernel.state;
-	if (kernel.breaks_later)
+	if (kernel.fails_after_read)
 		kernel.state = SYSFS_SESSION_WAITING;
 	pthread_mutex_unlock(&kernel.lock);
 	return state;
@@ -168,48 +168,48 @@ unsigned int carrier_interface_to(const char *peer)
 }
 
 /* Sends a kernel event of type @event with the first three words of its reply union. */
-static void say(uint32_t event, uint32_t first, uint32_t second, uint32_t third)
+static void send_event(uint32_t event, uint32_t first, uint32_t second, uint32_t third)
 {
 	const uint32_t words[18] = { sizeof(words), [4] = event, [14] = first, second, third };
 
 	assert_int_equal(send(kernel.events[0], words, sizeof(words), 0), sizeof(words));
 }
 
-static void say_broken(void)
+static void send_conn_error(void)
 {
-	say(102, SID, 0, 1011);
+	send_event(102, SID, 0, 1011);
 }
 
-static void say_destroyed(void)
+static void send_destroyed(void)
 {
-	say(104, HOST, SID, 0);
+	send_event(104, HOST, SID, 0);
 }
 
 /* ---- the caller of netlink_sessions ---- */
 
 static struct sd_event *event;
 static struct netlink_sessions *sessions;
-static char heard[256];
+static char callback_log[256];
 
-__attribute__((format(printf, 1, 2))) static void note(const char *format, ...)
+__attribute__((format(printf, 1, 2))) static void log_callback(const char *format, ...)
 {
-	const size_t length = strlen(heard);
+	const size_t length = strlen(callback_log);
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(heard + length, sizeof(heard) - length, format, arguments);
+	vsnprintf(callback_log + length, sizeof(callback_log) - length, format, arguments);
 	va_end(arguments);
 }
 
 static void on_attached(void *owner, uint32_t session_id, uint32_t nexus, uint32_t host)
 {
-	note("attached %u; ", nexus);
+	log_callback("attached %u; ", nexus);
 }
 
 static void on_down(void *owner, uint32_t session_id, uint32_t nexus, enum plane_down reason,
 		    const struct fault *fault)
 {
-	note("down %u; ", nexus);
+	log_callback("down %u; ", nexus);
 }
 
 static void on_async(void *owner, uint32_t session_id, uint32_t nexus,
@@ -219,12 +219,12 @@ static void on_async(void *owner, uint32_t session_id, uint32_t nexus,
 
 static void on_gone(void *owner, uint32_t session_id)
 {
-	note("gone; ");
+	log_callback("gone; ");
 }
 
 static void on_not_held(void *owner, uint32_t session_id, const struct fault *fault)
 {
-	note("not held; ");
+	log_callback("not held; ");
 }
 
 static const struct netlink_sessions_events events = {
@@ -237,7 +237,7 @@ static const struct netlink_sessions_events events = {
 
 static void on_failed(void *owner, const struct fault *fault)
 {
-	note("login failed; ");
+	log_callback("login failed; ");
 }
 
 static const struct plane_login_events login_events = { .failed = on_failed };
@@ -246,9 +246,9 @@ static int set_up(void **state)
 {
 	struct fault fault = { 0 };
 
-	heard[0] = '\0';
+	callback_log[0] = '\0';
 	kernel.state = SYSFS_SESSION_LOGGED_IN;
-	kernel.breaks_later = false;
+	kernel.fails_after_read = false;
 	kernel.hold_s = 120;
 	kernel.busy = 0;
 	kernel.sent = 0;
@@ -267,7 +267,7 @@ static int tear_down(void **state)
 }
 
 /* Alternately lets the executor finish its jobs and runs the event loop until it is idle. */
-static void turn(void)
+static void run_until_idle(void)
 {
 	for (unsigned int i = 0; i < 4; i++) {
 		usleep(JOB_MS * 1000);
@@ -278,9 +278,9 @@ static void turn(void)
 
 #define expect(expected)                              \
 	do {                                          \
-		turn();                               \
-		assert_string_equal(heard, expected); \
-		heard[0] = '\0';                      \
+		run_until_idle();                               \
+		assert_string_equal(callback_log, expected); \
+		callback_log[0] = '\0';                      \
 	} while (0)
 
 static int some_fd(void)
@@ -316,23 +316,23 @@ static void open_login(void)
 
 /* ---- tests ---- */
 
-static void a_lost_session_takes_another_connection(void **state)
+static void failed_session_accepts_new_connection(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
-	say_broken();
+	send_conn_error();
 	expect("down 1; ");
 	open_login();
-	turn();
+	run_until_idle();
 	attach(2);
 	expect("attached 2; ");
 }
 
-static void somebody_ends_a_session_while_a_socket_is_bound(void **state)
+static void session_destroyed_during_bind_fails_login(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
-	say_broken();
+	send_conn_error();
 	expect("down 1; ");
 	/*
 	 * The job's completion is dispatched first, while the kernel event is still in the socket.
@@ -340,41 +340,41 @@ static void somebody_ends_a_session_while_a_socket_is_bound(void **state)
 	sd_event_source_set_priority(sessions->event_source, SD_EVENT_PRIORITY_IDLE);
 	open_login();
 	usleep(JOB_MS * 1000);
-	say_destroyed();
+	send_destroyed();
 	expect("login failed; gone; ");
 }
 
-static void a_loss_of_before_does_not_end_the_next_connection(void **state)
+static void stale_error_does_not_fail_next_connection(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
-	say_broken();
+	send_conn_error();
 	expect("down 1; ");
 	open_login();
-	turn();
+	run_until_idle();
 	kernel.start_result = -ENOTCONN;
 	attach(2);
-	say_broken(); /* arrives before the executor's result */
+	send_conn_error(); /* arrives before the executor's result */
 	expect("down 2; ");
 	open_login();
-	turn();
+	run_until_idle();
 	attach(3);
 	expect("attached 3; ");
 }
 
 /* Events are lost like this when the netlink socket overflows. */
-static void words_lost_while_looking_are_looked_for_again(void **state)
+static void events_lost_during_resync_trigger_another_resync(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
-	kernel.breaks_later = true;
+	kernel.fails_after_read = true;
 	listen_resync(sessions);
 	usleep(JOB_MS * 1000);
 	listen_resync(sessions);
 	expect("down 1; ");
 }
 
-static void an_adopted_session_holds_its_io_as_before(void **state)
+static void adopted_session_keeps_recovery_timeout(void **state)
 {
 	static const struct plane_session_names names;
 	const struct plane_session_config config = {
@@ -388,46 +388,46 @@ static void an_adopted_session_holds_its_io_as_before(void **state)
 	assert_int_equal(netlink_sessions_adopt(sessions, &config, SID, &fault), 0);
 	expect("attached 1; ");
 	assert_int_equal(kernel.hold_s, 120);
-	say_broken();
+	send_conn_error();
 	expect("down 1; ");
 	open_login();
-	turn();
+	run_until_idle();
 	attach(2);
 	expect("attached 2; ");
 	assert_int_equal(kernel.hold_s, 120);
 	netlink_sessions_hold(sessions, 1, 0); /* its disks now belong to a map */
-	turn();
+	run_until_idle();
 	assert_int_equal(kernel.hold_s, 0);
 }
 
-static void what_is_held_now_has_a_time_of_its_own(void **state)
+static void hold_now_applies_only_to_current_outage(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
 	netlink_sessions_hold(sessions, 1, 5);
 	netlink_sessions_hold_now(sessions, 1, 60); /* no effect while the session is up */
-	turn();
+	run_until_idle();
 	assert_int_equal(kernel.hold_s, 5);
-	say_broken();
+	send_conn_error();
 	expect("down 1; ");
 	netlink_sessions_hold_now(sessions, 1, 60);
-	turn();
+	run_until_idle();
 	assert_int_equal(kernel.hold_s, 60);
 	netlink_sessions_hold_now(sessions, 1, 0);
-	turn();
+	run_until_idle();
 	assert_int_equal(kernel.hold_s, 0);
 	open_login();
-	turn();
+	run_until_idle();
 	attach(2);
 	expect("attached 2; ");
 	assert_int_equal(kernel.hold_s, 5);
 }
 
-static void a_hold_that_cannot_be_made_longer_is_told(void **state)
+static void failure_to_extend_hold_is_reported(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
-	say_broken();
+	send_conn_error();
 	expect("down 1; ");
 	kernel.start_result = -EINVAL;
 	netlink_sessions_hold_now(sessions, 1, 60);
@@ -435,7 +435,7 @@ static void a_hold_that_cannot_be_made_longer_is_told(void **state)
 }
 
 /* The target would still execute them after a Logout, and pathd could not tell when they finish. */
-static void commands_that_do_not_end_are_not_logged_out(void **state)
+static void logout_is_not_sent_with_commands_outstanding(void **state)
 {
 	attach(1);
 	expect("attached 1; ");
@@ -446,19 +446,19 @@ static void commands_that_do_not_end_are_not_logged_out(void **state)
 	expect("down 1; ");
 	assert_int_equal(kernel.sent, 0);
 	open_login(); /* the kernel session still exists */
-	turn();
+	run_until_idle();
 	attach(2);
 	expect("attached 2; ");
 	netlink_sessions_logout(sessions, 1, 0, false);
 	expect("down 2; ");
 	assert_int_equal(kernel.sent, 0);
 	netlink_sessions_destroy(sessions, 1); /* last: this discards its held I/O */
-	turn();
-	say_destroyed();
+	run_until_idle();
+	send_destroyed();
 	expect("gone; ");
 }
 
-static void a_window_that_stays_closed_ends_the_connection(void **state)
+static void closed_command_window_times_out_connection(void **state)
 {
 	struct plane_session_timers timers = { .command_timeout_ms = 3600000 };
 
@@ -482,15 +482,15 @@ static void a_window_that_stays_closed_ends_the_connection(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_lost_session_takes_another_connection),
-		TEST(somebody_ends_a_session_while_a_socket_is_bound),
-		TEST(a_loss_of_before_does_not_end_the_next_connection),
-		TEST(words_lost_while_looking_are_looked_for_again),
-		TEST(an_adopted_session_holds_its_io_as_before),
-		TEST(what_is_held_now_has_a_time_of_its_own),
-		TEST(a_hold_that_cannot_be_made_longer_is_told),
-		TEST(commands_that_do_not_end_are_not_logged_out),
-		TEST(a_window_that_stays_closed_ends_the_connection),
+		TEST(failed_session_accepts_new_connection),
+		TEST(session_destroyed_during_bind_fails_login),
+		TEST(stale_error_does_not_fail_next_connection),
+		TEST(events_lost_during_resync_trigger_another_resync),
+		TEST(adopted_session_keeps_recovery_timeout),
+		TEST(hold_now_applies_only_to_current_outage),
+		TEST(failure_to_extend_hold_is_reported),
+		TEST(logout_is_not_sent_with_commands_outstanding),
+		TEST(closed_command_window_times_out_connection),
 	};
 
 	return cmocka_run_group_tests_name("kernel sessions", tests, NULL, NULL);

@@ -17,7 +17,7 @@
 
 #define SPIN_MS 5000 /* upper limit for the busy loop */
 
-static uint64_t computed_ms(void)
+static uint64_t thread_cpu_ms(void)
 {
 	struct timespec time;
 
@@ -25,11 +25,11 @@ static uint64_t computed_ms(void)
 	return (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / 1000000;
 }
 
-static void restless_thread_leaves_real_time_until_it_rests(void **state)
+static void spinning_thread_loses_realtime_until_it_sleeps(void **state)
 {
 	struct rlimit limit;
 
-	stand_first();
+	realtime_enable();
 	if (sched_getscheduler(0) != SCHED_RR) {
 		print_message("real time is not allowed here\n");
 		skip();
@@ -38,12 +38,12 @@ static void restless_thread_leaves_real_time_until_it_rests(void **state)
 	assert_in_range(limit.rlim_cur, 1000000, 10000000);
 	limit.rlim_cur = 50000; /* shortened for the test */
 	assert_int_equal(setrlimit(RLIMIT_RTTIME, &limit), 0);
-	while (sched_getscheduler(0) == SCHED_RR && computed_ms() < SPIN_MS)
+	while (sched_getscheduler(0) == SCHED_RR && thread_cpu_ms() < SPIN_MS)
 		;
-	stand_again();
+	realtime_restore();
 	assert_int_equal(sched_getscheduler(0), SCHED_OTHER);
 	usleep(1000);
-	stand_again();
+	realtime_restore();
 	assert_int_equal(sched_getscheduler(0), SCHED_RR);
 	assert_int_equal(getrlimit(RLIMIT_RTTIME, &limit), 0);
 	assert_in_range(limit.rlim_cur, 1000000, 10000000);
@@ -61,17 +61,17 @@ static void *work_in_background(void *argument)
 {
 	int *rank = argument;
 
-	loop_first();
+	thread_set_background();
 	*rank = sched_getscheduler(0) == SCHED_RR ? priority() : 0;
 	return NULL;
 }
 
-static void background_threads_let_the_loop_run_first(void **state)
+static void background_thread_has_lower_priority_than_loop(void **state)
 {
 	pthread_t thread;
 	int rank = 0;
 
-	stand_first();
+	realtime_enable();
 	if (sched_getscheduler(0) != SCHED_RR) {
 		print_message("real time is not allowed here\n");
 		skip();
@@ -84,8 +84,8 @@ static void background_threads_let_the_loop_run_first(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(background_threads_let_the_loop_run_first),
-		cmocka_unit_test(restless_thread_leaves_real_time_until_it_rests),
+		cmocka_unit_test(background_thread_has_lower_priority_than_loop),
+		cmocka_unit_test(spinning_thread_loses_realtime_until_it_sleeps),
 	};
 
 	return cmocka_run_group_tests_name("stand", tests, NULL, NULL);

@@ -23,7 +23,7 @@
 #include "state/store.h"
 
 #define ROUNDS 25
-#define UNDER_WAY 8 /* maximum number of unacknowledged submissions */
+#define IN_FLIGHT_MAX 8 /* maximum number of unacknowledged submissions */
 
 struct child {
 	struct store *store;
@@ -75,7 +75,7 @@ static void run_child(const char *state_dir, uint32_t stored, int pipe)
 	    pool_new(event, 1, true, &pool, NULL) < 0)
 		_exit(1);
 	store_attach(child.store, pool);
-	for (int i = 0; i < UNDER_WAY; i++)
+	for (int i = 0; i < IN_FLIGHT_MAX; i++)
 		submit_next(&child);
 	sd_event_loop(event);
 	_exit(5);
@@ -143,25 +143,25 @@ static uint32_t kill_one(const char *state_dir, uint32_t stored, unsigned int ro
 
 static void nothing_acknowledged_is_lost(void **state)
 {
-	char folder[] = "/tmp/pathd-test-XXXXXX";
+	char dir[] = "/tmp/pathd-test-XXXXXX";
 	char path[64];
 	uint32_t stored = 0;
 
-	assert_non_null(mkdtemp(folder));
+	assert_non_null(mkdtemp(dir));
 	for (unsigned int round = 0; round < ROUNDS; round++) {
-		const uint32_t acknowledged = kill_one(folder, stored, round);
-		const uint32_t found = check_database(folder);
+		const uint32_t acknowledged = kill_one(dir, stored, round);
+		const uint32_t found = check_database(dir);
 
 		assert_true(found >= acknowledged);
-		assert_true(found <= acknowledged + UNDER_WAY);
+		assert_true(found <= acknowledged + IN_FLIGHT_MAX);
 		stored = found;
 	}
 	assert_true(stored >= ROUNDS);
-	snprintf(path, sizeof(path), "%s/pathd.db-wal", folder);
+	snprintf(path, sizeof(path), "%s/pathd.db-wal", dir);
 	unlink(path);
-	snprintf(path, sizeof(path), "%s/pathd.db", folder);
+	snprintf(path, sizeof(path), "%s/pathd.db", dir);
 	unlink(path);
-	assert_int_equal(rmdir(folder), 0);
+	assert_int_equal(rmdir(dir), 0);
 }
 
 int main(void)

@@ -30,8 +30,8 @@
 #define DISK "iqn.2026-01.org.example:disk"
 #define WWID "naa.600000000000000000000001"
 
-struct world {
-	char folder[48];
+struct fixture {
+	char dir[48];
 	char state_dir[64];
 	char database[80];
 	struct store *store;
@@ -39,56 +39,56 @@ struct world {
 
 static int set_up(void **state)
 {
-	struct world *world = calloc(1, sizeof(*world));
+	struct fixture *fixture = calloc(1, sizeof(*fixture));
 	struct fault fault = { 0 };
 
-	strcpy(world->folder, "/tmp/pathd-test-XXXXXX");
-	if (!mkdtemp(world->folder))
+	strcpy(fixture->dir, "/tmp/pathd-test-XXXXXX");
+	if (!mkdtemp(fixture->dir))
 		return -1;
-	snprintf(world->state_dir, sizeof(world->state_dir), "%s/state", world->folder);
-	snprintf(world->database, sizeof(world->database), "%s/pathd.db", world->state_dir);
-	if (store_open(world->state_dir, &world->store, &fault) < 0)
+	snprintf(fixture->state_dir, sizeof(fixture->state_dir), "%s/state", fixture->dir);
+	snprintf(fixture->database, sizeof(fixture->database), "%s/pathd.db", fixture->state_dir);
+	if (store_open(fixture->state_dir, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
-	*state = world;
+	*state = fixture;
 	return 0;
 }
 
 static int tear_down(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	char command[96];
 
-	store_close(world->store);
-	snprintf(command, sizeof(command), "rm -rf %s", world->folder);
-	free(world);
+	store_close(fixture->store);
+	snprintf(command, sizeof(command), "rm -rf %s", fixture->dir);
+	free(fixture);
 	return system(command);
 }
 
-static struct store_image load(struct world *world)
+static struct store_image load(struct fixture *fixture)
 {
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
-	if (store_load(world->store, &image, &fault) < 0)
+	if (store_load(fixture->store, &image, &fault) < 0)
 		fail_msg("%s", fault.text);
 	return image;
 }
 
-static void reopen(struct world *world)
+static void reopen(struct fixture *fixture)
 {
 	struct fault fault = { 0 };
 
-	store_close(world->store);
-	world->store = NULL;
-	if (store_open(world->state_dir, &world->store, &fault) < 0)
+	store_close(fixture->store);
+	fixture->store = NULL;
+	if (store_open(fixture->state_dir, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
 }
 
-static void apply(struct world *world, const struct store_change *change)
+static void apply(struct fixture *fixture, const struct store_change *change)
 {
 	struct fault fault = { 0 };
 
-	if (store_apply(world->store, change, 1, &fault) < 0)
+	if (store_apply(fixture->store, change, 1, &fault) < 0)
 		fail_msg("%s", fault.text);
 }
 
@@ -147,19 +147,19 @@ static const struct store_change changes[] = {
 	{ .kind = STORE_PUT_MAP_TARGET,
 	  .map_target = { .wwid = WWID, .target_name = DISK, .auth = STORE_AUTH_MUTUAL } },
 	{ .kind = STORE_PUT_FENCE,
-	  .fence = { .wwid = WWID, .victim = 0xffeeddccbbaa0002, .state = STORE_FENCE_GIVEN_UP,
-		     .who = "node \"2\"", .ordered_us = 1800000000000000, .ended_us = INT64_MAX,
-		     .met = true, .ending = DSM_RESERVATION_ENDING_FLUSH, .result = "as it should be",
+	  .fence = { .wwid = WWID, .victim = 0xffeeddccbbaa0002, .state = STORE_FENCE_CANCELLED,
+		     .who = "node \"2\"", .requested_us = 1800000000000000, .ended_us = INT64_MAX,
+		     .met = true, .ending = DSM_ABORT_METHOD_FLUSH, .result = "as it should be",
 		     .before = { .generation = UINT32_MAX, .count = 2, .keys = { 1, UINT64_MAX },
 				 .registrations = { UINT32_MAX, 4 } },
 		     .after = { .generation = 1, .count = 0 } } },
 	{ .kind = STORE_PUT_TARGET_PORTAL,
 	  .target_portal = { .target_name = DISK, .address = { "10.0.0.3", 3260, true, 3 } } },
-	{ .kind = STORE_PUT_UNIT,
+	{ .kind = STORE_PUT_LUN,
 	  .unit = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .wanted = true } },
 };
 
-static void put_everything(struct world *world, struct store_change all[ARRAY_SIZE(changes)])
+static void put_everything(struct fixture *fixture, struct store_change all[ARRAY_SIZE(changes)])
 {
 	struct fault fault = { 0 };
 
@@ -167,13 +167,13 @@ static void put_everything(struct world *world, struct store_change all[ARRAY_SI
 	all[0].portal.options = some_options;
 	all[1].target.options = some_options;
 	all[3].login.options = some_options;
-	if (store_apply(world->store, all, ARRAY_SIZE(changes), &fault) < 0)
+	if (store_apply(fixture->store, all, ARRAY_SIZE(changes), &fault) < 0)
 		fail_msg("%s", fault.text);
 }
 
-static void everything_comes_back(void **state)
+static void all_record_types_survive_reopen(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_change node = { .kind = STORE_PUT_NODE };
 	const struct store_change file = { .kind = STORE_PUT_FILE_SECRET,
@@ -181,20 +181,20 @@ static void everything_comes_back(void **state)
 	struct store_image image;
 	uint32_t host_random;
 
-	image = load(world);
+	image = load(fixture);
 	host_random = image.node.host_random;
 	assert_true(host_random <= 0xffffff);
 	store_image_free(&image);
 
-	put_everything(world, all);
+	put_everything(fixture, all);
 	node.node = (struct store_node){ .name = NODE, .host_random = host_random + 1,
 					 .target_secret = { "n", "t", "secret", 6 },
 					 .cluster_id = 0xffffffffffff, .node_id = UINT16_MAX };
-	apply(world, &node);
-	apply(world, &file);
-	apply(world, &node);
-	reopen(world);
-	image = load(world);
+	apply(fixture, &node);
+	apply(fixture, &file);
+	apply(fixture, &node);
+	reopen(fixture);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 1);
 	assert_memory_equal(&image.portals[0], &all[0].portal, sizeof(all[0].portal));
 	assert_int_equal(image.target_count, 1);
@@ -231,16 +231,16 @@ static void everything_comes_back(void **state)
 	store_image_free(&image);
 }
 
-static void putting_again_replaces_and_keeps_the_place(void **state)
+static void put_replaces_record_and_keeps_order(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_change second = { .kind = STORE_PUT_PORTAL,
 				       .portal = { .address = { .host = "z", .port = 1 } } };
 	struct store_image image;
 
-	put_everything(world, all);
-	apply(world, &second);
+	put_everything(fixture, all);
+	apply(fixture, &second);
 	all[0].portal.options.values.values[LOGIN_QUEUE_DEPTH] = 1;
 	all[0].portal.options.credentials.secret = (struct secret_sealed){ 0 };
 	all[1].target.hidden = false;
@@ -249,10 +249,10 @@ static void putting_again_replaces_and_keeps_the_place(void **state)
 	all[7].chap_memory.algorithm = ISCSI_CHAP_SHA1;
 	all[8].reservation.record = (struct dsm_reservation_record){ .intent = DSM_RESERVATION_OUT };
 	all[9].map_target.auth = STORE_AUTH_CHAP;
-	all[10].fence.state = STORE_FENCE_OPEN;
+	all[10].fence.state = STORE_FENCE_PENDING;
 	all[12].unit.wanted = false;
-	assert_int_equal(store_apply(world->store, all, ARRAY_SIZE(all), NULL), 0);
-	image = load(world);
+	assert_int_equal(store_apply(fixture->store, all, ARRAY_SIZE(all), NULL), 0);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 2);
 	assert_memory_equal(&image.portals[0], &all[0].portal, sizeof(all[0].portal));
 	assert_int_equal(image.target_count, 1);
@@ -266,7 +266,7 @@ static void putting_again_replaces_and_keeps_the_place(void **state)
 	assert_int_equal(image.map_target_count, 1);
 	assert_int_equal(image.map_targets[0].auth, STORE_AUTH_CHAP);
 	assert_int_equal(image.fence_count, 1);
-	assert_int_equal(image.fences[0].state, STORE_FENCE_OPEN);
+	assert_int_equal(image.fences[0].state, STORE_FENCE_PENDING);
 	assert_int_equal(image.unit_count, 1);
 	assert_false(image.units[0].wanted);
 	assert_int_equal(image.reservation_count, 1);
@@ -274,39 +274,39 @@ static void putting_again_replaces_and_keeps_the_place(void **state)
 	store_image_free(&image);
 }
 
-static void a_target_that_is_put_again_has_the_portals_that_follow(void **state)
+static void replacing_target_clears_its_portals(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	put_everything(world, all);
-	apply(world, &all[1]);
-	image = load(world);
+	put_everything(fixture, all);
+	apply(fixture, &all[1]);
+	image = load(fixture);
 	assert_int_equal(image.target_count, 1);
 	assert_int_equal(image.target_portal_count, 0);
 	store_image_free(&image);
 }
 
-static void removing(void **state)
+static void removal_deletes_only_dependent_records(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	const struct store_change removals[] = {
 		{ .kind = STORE_REMOVE_PORTAL, .portal = changes[0].portal },
 		{ .kind = STORE_REMOVE_TARGET, .target = changes[1].target },
 		{ .kind = STORE_REMOVE_LOGIN, .login = changes[3].login },
 		{ .kind = STORE_REMOVE_PATHS, .path = changes[6].path },
-		{ .kind = STORE_REMOVE_UNIT, .unit = changes[12].unit },
+		{ .kind = STORE_REMOVE_LUN, .unit = changes[12].unit },
 	};
 	const struct store_change reservation = { .kind = STORE_REMOVE_RESERVATION,
 						  .reservation = changes[8].reservation };
 	struct store_image image;
 
-	put_everything(world, all);
-	assert_int_equal(store_apply(world->store, removals, ARRAY_SIZE(removals), NULL), 0);
-	assert_int_equal(store_apply(world->store, removals, ARRAY_SIZE(removals), NULL), 0);
-	image = load(world);
+	put_everything(fixture, all);
+	assert_int_equal(store_apply(fixture->store, removals, ARRAY_SIZE(removals), NULL), 0);
+	assert_int_equal(store_apply(fixture->store, removals, ARRAY_SIZE(removals), NULL), 0);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 0);
 	assert_int_equal(image.discovered_count, 0); /* removed with its portal */
 	assert_int_equal(image.target_count, 0);
@@ -319,118 +319,118 @@ static void removing(void **state)
 	assert_int_equal(image.reservation_count, 1); /* a fenced node stays fenced */
 	store_image_free(&image);
 
-	apply(world, &reservation);
-	image = load(world);
+	apply(fixture, &reservation);
+	image = load(fixture);
 	assert_int_equal(image.reservation_count, 0);
 	store_image_free(&image);
 }
 
 static void login_ids_are_not_used_again(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change login = { .kind = STORE_PUT_LOGIN };
 
-	assert_int_equal(store_next_login_id(world->store), 1);
-	assert_int_equal(store_next_login_id(world->store), 2);
+	assert_int_equal(store_next_login_id(fixture->store), 1);
+	assert_int_equal(store_next_login_id(fixture->store), 2);
 	login.login.id = 2;
-	apply(world, &login);
+	apply(fixture, &login);
 	login.kind = STORE_REMOVE_LOGIN;
-	apply(world, &login);
-	reopen(world);
-	assert_int_equal(store_next_login_id(world->store), 3);
+	apply(fixture, &login);
+	reopen(fixture);
+	assert_int_equal(store_next_login_id(fixture->store), 3);
 }
 
 static void an_isid_never_changes(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	const struct store_isid first = { NODE, DISK, 0, { { 0x80, 0, 0, 0, 0, 0 } } };
 	struct store_change change = { .kind = STORE_PUT_ISID, .isid = first };
 	struct fault fault = { 0 };
 
-	apply(world, &change);
-	apply(world, &change); /* a retry after a lost acknowledgement succeeds */
+	apply(fixture, &change);
+	apply(fixture, &change); /* a retry after a lost acknowledgement succeeds */
 	change.isid.isid.bytes[5] = 1;
-	assert_int_equal(store_apply(world->store, &change, 1, &fault), -EEXIST);
+	assert_int_equal(store_apply(fixture->store, &change, 1, &fault), -EEXIST);
 	change.isid = first;
 	change.isid.slot = 1;
-	assert_int_equal(store_apply(world->store, &change, 1, &fault), -EEXIST);
+	assert_int_equal(store_apply(fixture->store, &change, 1, &fault), -EEXIST);
 	strcpy(change.isid.target_name, DISK "2");
-	apply(world, &change);
+	apply(fixture, &change);
 }
 
-static void all_or_nothing(void **state)
+static void failed_transaction_changes_nothing(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	const struct store_change both[] = {
 		{ .kind = STORE_PUT_PORTAL, .portal = { .address = { .host = "a", .port = 1 } } },
 		{ .kind = STORE_PUT_PATH, .path = { .wwid = "no such map" } },
 	};
 	struct store_image image;
 
-	assert_int_equal(store_apply(world->store, both, 2, NULL), -ENOENT);
-	image = load(world);
+	assert_int_equal(store_apply(fixture->store, both, 2, NULL), -ENOENT);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 0);
 	store_image_free(&image);
 }
 
 static void two_maps_cannot_have_one_name(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change map = { .kind = STORE_PUT_MAP, .map = { .wwid = "wwid1", .name = "mpath0" } };
 
-	apply(world, &map);
+	apply(fixture, &map);
 	strcpy(map.map.wwid, "wwid2");
-	assert_int_equal(store_apply(world->store, &map, 1, NULL), -EEXIST);
+	assert_int_equal(store_apply(fixture->store, &map, 1, NULL), -EEXIST);
 }
 
-static void nobody_else_reads_or_opens_it(void **state)
+static void database_is_private_and_locked(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store *second = NULL;
 	struct fault fault = { 0 };
 	struct stat status;
 
-	assert_int_equal(stat(world->database, &status), 0);
+	assert_int_equal(stat(fixture->database, &status), 0);
 	assert_int_equal(status.st_mode & 07777, 0600);
-	assert_int_equal(stat(world->state_dir, &status), 0);
+	assert_int_equal(stat(fixture->state_dir, &status), 0);
 	assert_int_equal(status.st_mode & 07777, 0700);
-	assert_int_equal(store_open(world->state_dir, &second, &fault), -EBUSY);
+	assert_int_equal(store_open(fixture->state_dir, &second, &fault), -EBUSY);
 	assert_null(second);
 }
 
-static void execute(const struct world *world, const char *sql)
+static void execute(const struct fixture *fixture, const char *sql)
 {
 	sqlite3 *database;
 
-	assert_int_equal(sqlite3_open(world->database, &database), SQLITE_OK);
+	assert_int_equal(sqlite3_open(fixture->database, &database), SQLITE_OK);
 	assert_int_equal(sqlite3_exec(database, sql, NULL, NULL, NULL), SQLITE_OK);
 	sqlite3_close(database);
 }
 
-static void expect_refusal(struct world *world, int code)
+static void expect_open_error(struct fixture *fixture, int code)
 {
 	struct store *store = NULL;
 	struct fault fault = { 0 };
 
-	assert_int_equal(store_open(world->state_dir, &store, &fault), code);
+	assert_int_equal(store_open(fixture->state_dir, &store, &fault), code);
 	assert_null(store);
 }
 
 /* Reverts all later schema steps to get a database from before reservation support. */
 static void version_1_is_upgraded(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 	uint32_t host_random;
 
-	put_everything(world, all);
-	image = load(world);
+	put_everything(fixture, all);
+	image = load(fixture);
 	host_random = image.node.host_random;
 	store_image_free(&image);
-	store_close(world->store);
-	world->store = NULL;
-	execute(world, "ALTER TABLE portals RENAME COLUMN from_portal TO flags; "
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "ALTER TABLE portals RENAME COLUMN from_portal TO flags; "
 		       "ALTER TABLE portals RENAME COLUMN from_target TO max_connections; "
 		       "ALTER TABLE targets RENAME COLUMN from_portal TO flags; "
 		       "ALTER TABLE targets RENAME COLUMN from_target TO max_connections; "
@@ -444,147 +444,147 @@ static void version_1_is_upgraded(void **state)
 		       "DROP TABLE fences; DROP TABLE open_nexuses; DROP TABLE map_targets; "
 		       "DROP TABLE reservations; ALTER TABLE node DROP COLUMN cluster_id; "
 		       "ALTER TABLE node DROP COLUMN node_id; PRAGMA user_version = 1");
-	reopen(world);
-	image = load(world);
+	reopen(fixture);
+	image = load(fixture);
 	assert_int_equal(image.node.host_random, host_random);
 	assert_true(image.node.cluster_id == 0 && image.node.node_id == 0);
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.path_count, 1);
 	assert_int_equal(image.reservation_count, 0);
 	store_image_free(&image);
-	apply(world, &all[8]);
-	image = load(world);
+	apply(fixture, &all[8]);
+	image = load(fixture);
 	assert_int_equal(image.reservation_count, 1);
 	store_image_free(&image);
 }
 
 static void a_new_login_option_gets_its_column(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	put_everything(world, all);
-	store_close(world->store);
-	world->store = NULL;
+	put_everything(fixture, all);
+	store_close(fixture->store);
+	fixture->store = NULL;
 	for (size_t i = 0; i < 3; i++) {
 		static const char *const tables[] = { "portals", "targets", "logins" };
 		char sql[200];
 
 		snprintf(sql, sizeof(sql), "ALTER TABLE %s DROP COLUMN queue_depth; "
 			 "UPDATE %s SET specified = specified & ~1024", tables[i], tables[i]);
-		execute(world, sql);
+		execute(fixture, sql);
 	}
-	reopen(world);
-	image = load(world);
+	reopen(fixture);
+	image = load(fixture);
 	assert_false(login_has(&image.logins[0].options.values, LOGIN_QUEUE_DEPTH));
 	assert_int_equal(login_value(&image.logins[0].options.values, LOGIN_TIME2RETAIN, 0), 3600);
 	store_image_free(&image);
-	apply(world, &all[3]);
-	image = load(world);
+	apply(fixture, &all[3]);
+	image = load(fixture);
 	assert_int_equal(login_value(&image.logins[0].options.values, LOGIN_QUEUE_DEPTH, 0), 4096);
 	store_image_free(&image);
 }
 
 static void a_newer_schema_is_refused(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 
-	store_close(world->store);
-	world->store = NULL;
-	assert_int_equal(store_check_version(world->state_dir, NULL), 0);
-	execute(world, "PRAGMA user_version = 1000");
-	assert_int_equal(store_check_version(world->state_dir, NULL), -ENOTSUP);
-	expect_refusal(world, -ENOTSUP);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	assert_int_equal(store_check_version(fixture->state_dir, NULL), 0);
+	execute(fixture, "PRAGMA user_version = 1000");
+	assert_int_equal(store_check_version(fixture->state_dir, NULL), -ENOTSUP);
+	expect_open_error(fixture, -ENOTSUP);
 }
 
 static void a_foreign_database_is_refused(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 
-	store_close(world->store);
-	world->store = NULL;
-	execute(world, "PRAGMA application_id = 0");
-	expect_refusal(world, -EUCLEAN);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "PRAGMA application_id = 0");
+	expect_open_error(fixture, -EUCLEAN);
 }
 
 static void garbage_is_refused(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	char block[8192];
 	int fd;
 
-	store_close(world->store);
-	world->store = NULL;
+	store_close(fixture->store);
+	fixture->store = NULL;
 	memset(block, 0x5a, sizeof(block));
-	fd = open(world->database, O_WRONLY | O_CLOEXEC);
+	fd = open(fixture->database, O_WRONLY | O_CLOEXEC);
 	assert_int_equal(write(fd, block, sizeof(block)), sizeof(block));
 	close(fd);
-	expect_refusal(world, -EUCLEAN);
+	expect_open_error(fixture, -EUCLEAN);
 }
 
-static void a_row_nobody_wrote_is_refused(void **state)
+static void invalid_map_row_is_rejected(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change map = { .kind = STORE_PUT_MAP, .map = { .wwid = "wwid1", .name = "mpath0" } };
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
-	apply(world, &map);
-	store_close(world->store);
-	world->store = NULL;
-	execute(world, "UPDATE maps SET failback = 2");
-	assert_int_equal(store_open(world->state_dir, &world->store, &fault), 0);
-	assert_int_equal(store_load(world->store, &image, &fault), -EUCLEAN);
+	apply(fixture, &map);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "UPDATE maps SET failback = 2");
+	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), 0);
+	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
 	assert_string_equal(fault.text,
 			    "state database: row 1 of maps (wwid 'wwid1') is not as pathd writes them");
 	assert_int_equal(image.map_count, 0);
 }
 
-static void a_reservation_nobody_wrote_is_refused(void **state)
+static void invalid_reservation_row_is_rejected(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
-	apply(world, &changes[8]);
-	store_close(world->store);
-	world->store = NULL;
-	execute(world, "UPDATE reservations SET key = x'01'");
-	assert_int_equal(store_open(world->state_dir, &world->store, &fault), 0);
-	assert_int_equal(store_load(world->store, &image, &fault), -EUCLEAN);
+	apply(fixture, &changes[8]);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "UPDATE reservations SET key = x'01'");
+	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), 0);
+	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
 	assert_int_equal(image.reservation_count, 0);
 }
 
 /* ---- corruption and recovery ---- */
 
-static void restart_changed(struct world *world, const char *sql)
+static void reopen_after_sql(struct fixture *fixture, const char *sql)
 {
 	struct fault fault = { 0 };
 
-	store_close(world->store);
-	world->store = NULL;
-	execute(world, sql);
-	if (store_open(world->state_dir, &world->store, &fault) < 0)
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, sql);
+	if (store_open(fixture->state_dir, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
 }
 
-static void a_damaged_cache_is_learnt_anew(void **state)
+static void corrupt_cache_rows_are_discarded(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	put_everything(world, all);
-	restart_changed(world, "UPDATE discovered SET port = 'none'; "
+	put_everything(fixture, all);
+	reopen_after_sql(fixture, "UPDATE discovered SET port = 'none'; "
 			       "UPDATE chap_memory SET algorithm = -1");
-	image = load(world);
+	image = load(fixture);
 	assert_int_equal(image.discovered_count, 0);
 	assert_int_equal(image.chap_memory_count, 0);
 	assert_int_equal(image.login_count, 1);
 	store_image_free(&image);
-	assert_int_equal(store_apply(world->store, all, ARRAY_SIZE(all), NULL), 0);
-	image = load(world);
+	assert_int_equal(store_apply(fixture->store, all, ARRAY_SIZE(all), NULL), 0);
+	image = load(fixture);
 	assert_int_equal(image.discovered_count, 1);
 	store_image_free(&image);
 }
@@ -593,28 +593,28 @@ static void a_damaged_cache_is_learnt_anew(void **state)
  * The backup is meant for a corrupt database. Restoring it after a mere read error would lose newer
  * changes.
  */
-static void what_cannot_be_read_is_not_called_damaged(void **state)
+static void read_error_is_not_reported_as_corruption(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 
-	restart_changed(world, "ALTER TABLE node RENAME TO kept; CREATE VIEW node AS SELECT "
+	reopen_after_sql(fixture, "ALTER TABLE node RENAME TO kept; CREATE VIEW node AS SELECT "
 			       "abs(-9223372036854775807 - 1) AS name, host_random, target_secret, "
 			       "next_login_id, file_secret, cluster_id, node_id, machine, host FROM kept");
-	assert_int_equal(store_load(world->store, &image, &fault), -EIO);
-	store_close(world->store);
-	world->store = NULL;
-	execute(world, "DROP VIEW node; CREATE VIEW node AS SELECT next_login_id, "
+	assert_int_equal(store_load(fixture->store, &image, &fault), -EIO);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	execute(fixture, "DROP VIEW node; CREATE VIEW node AS SELECT next_login_id, "
 		       "abs(-9223372036854775807 - 1) AS machine, host, file_secret FROM kept");
-	assert_int_equal(store_open(world->state_dir, &world->store, &fault), -EIO);
+	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), -EIO);
 }
 
 /* @host is stored in both a table row and an index. Corrupts one of them so that they differ. */
-static void damage_one_of_two(const struct world *world, const char *host)
+static void corrupt_row_or_index(const struct fixture *fixture, const char *host)
 {
 	char content[65536 * 4];
-	const int fd = open(world->database, O_RDWR | O_CLOEXEC);
+	const int fd = open(fixture->database, O_RDWR | O_CLOEXEC);
 	const ssize_t length = read(fd, content, sizeof(content));
 	const char *place = memmem(content, (size_t)length, host, strlen(host));
 
@@ -623,39 +623,39 @@ static void damage_one_of_two(const struct world *world, const char *host)
 	close(fd);
 }
 
-static void what_discovery_found_is_no_reason_to_stay_away(void **state)
+static void corrupt_discovery_index_does_not_prevent_open(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	put_everything(world, all);
-	store_close(world->store);
-	world->store = NULL;
-	damage_one_of_two(world, "10.0.0.2");
-	reopen(world);
-	image = load(world);
+	put_everything(fixture, all);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	corrupt_row_or_index(fixture, "10.0.0.2");
+	reopen(fixture);
+	image = load(fixture);
 	assert_int_equal(image.discovered_count, 0);
 	assert_int_equal(image.isid_count, 1);
 	store_image_free(&image);
 }
 
-static void copy(struct world *world)
+static void make_backup(struct fixture *fixture)
 {
 	sd_event *event;
 	struct pool *pool;
 
 	assert_true(sd_event_new(&event) >= 0);
 	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
-	store_attach(world->store, pool);
-	store_keep_copy(world->store);
+	store_attach(fixture->store, pool);
+	store_backup(fixture->store);
 	pool_free(pool, 0);
 	sd_event_unref(event);
 }
 
-static void the_copy_is_the_way_out(void **state)
+static void corrupt_database_is_restored_from_backup(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_change in = changes[8];
 	struct store_image image = { 0 };
@@ -663,26 +663,26 @@ static void the_copy_is_the_way_out(void **state)
 	char hint[200];
 	char fresh[128];
 
-	snprintf(fresh, sizeof(fresh), "%s.new", world->database);
-	store_copy_hint(world->state_dir, hint, sizeof(hint));
+	snprintf(fresh, sizeof(fresh), "%s.new", fixture->database);
+	store_restore_hint(fixture->state_dir, hint, sizeof(hint));
 	assert_non_null(strstr(hint, "there is no copy"));
-	assert_int_equal(store_restore(world->state_dir, &fault), -ENOENT);
-	put_everything(world, all);
+	assert_int_equal(store_restore(fixture->state_dir, &fault), -ENOENT);
+	put_everything(fixture, all);
 	in.reservation.record.intent = DSM_RESERVATION_IN;
-	apply(world, &in);
-	copy(world);
-	restart_changed(world, "UPDATE maps SET failback = 2");
-	assert_int_equal(store_load(world->store, &image, &fault), -EUCLEAN);
-	copy(world);
+	apply(fixture, &in);
+	make_backup(fixture);
+	reopen_after_sql(fixture, "UPDATE maps SET failback = 2");
+	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
+	make_backup(fixture);
 	assert_int_equal(access(fresh, F_OK), -1); /* the failed backup leaves no temporary file */
-	store_close(world->store);
-	world->store = NULL;
-	store_copy_hint(world->state_dir, hint, sizeof(hint));
-	if (store_restore(world->state_dir, &fault) < 0)
+	store_close(fixture->store);
+	fixture->store = NULL;
+	store_restore_hint(fixture->state_dir, hint, sizeof(hint));
+	if (store_restore(fixture->state_dir, &fault) < 0)
 		fail_msg("%s", fault.text);
-	if (store_open(world->state_dir, &world->store, &fault) < 0)
+	if (store_open(fixture->state_dir, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
-	image = load(world);
+	image = load(fixture);
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.maps[0].failback, POLICY_FAILBACK_MANUAL);
 	/* Other nodes may have fenced this node since the backup. */
@@ -691,70 +691,70 @@ static void the_copy_is_the_way_out(void **state)
 }
 
 /* An unclean shutdown can leave an empty file, and an interrupted restore can leave no file. */
-static void a_database_that_vanished_is_not_begun_anew(void **state)
+static void missing_database_with_backup_is_not_recreated(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 	struct fault fault = { 0 };
 
-	put_everything(world, all);
-	copy(world);
-	store_close(world->store);
-	world->store = NULL;
-	assert_int_equal(truncate(world->database, 0), 0);
-	assert_int_equal(store_open(world->state_dir, &world->store, &fault), -EUCLEAN);
-	assert_int_equal(unlink(world->database), 0);
+	put_everything(fixture, all);
+	make_backup(fixture);
+	store_close(fixture->store);
+	fixture->store = NULL;
+	assert_int_equal(truncate(fixture->database, 0), 0);
+	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), -EUCLEAN);
+	assert_int_equal(unlink(fixture->database), 0);
 	for (int start = 0; start < 2; start++)
-		assert_int_equal(store_open(world->state_dir, &world->store, &fault), -EUCLEAN);
-	assert_int_equal(store_restore(world->state_dir, &fault), 0);
-	assert_int_equal(store_open(world->state_dir, &world->store, &fault), 0);
-	image = load(world);
+		assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), -EUCLEAN);
+	assert_int_equal(store_restore(fixture->state_dir, &fault), 0);
+	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), 0);
+	image = load(fixture);
 	assert_int_equal(image.login_count, 1);
 	store_image_free(&image);
 }
 
 static const struct machine this_machine = { "id-1", "0a0b0c0d" };
 
-static void restart_on(struct world *world, const char *id, const char *host)
+static void restart_on(struct fixture *fixture, const char *id, const char *host)
 {
 	struct machine machine = { 0 };
 	struct fault fault = { 0 };
 
 	strcpy(machine.id, id);
 	strcpy(machine.host, host);
-	store_close(world->store);
-	world->store = NULL;
-	if (store_open_on(world->state_dir, &machine, &world->store, &fault) < 0)
+	store_close(fixture->store);
+	fixture->store = NULL;
+	if (store_open_on(fixture->state_dir, &machine, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
 }
 
 /* Two hosts with the same initiator name and ISIDs would keep reinstating each other's sessions. */
-static void a_folder_of_another_machine_gets_new_isids(void **state)
+static void state_copied_from_other_host_gets_new_isids(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	restart_on(world, this_machine.id, this_machine.host);
-	put_everything(world, all);
-	restart_on(world, this_machine.id, "");
-	assert_false(store_was_copied(world->store));
-	restart_on(world, "id-2", "11223344");
-	assert_true(store_was_copied(world->store));
-	image = load(world);
+	restart_on(fixture, this_machine.id, this_machine.host);
+	put_everything(fixture, all);
+	restart_on(fixture, this_machine.id, "");
+	assert_false(store_was_copied(fixture->store));
+	restart_on(fixture, "id-2", "11223344");
+	assert_true(store_was_copied(fixture->store));
+	image = load(fixture);
 	assert_int_equal(image.isid_count, 0);
 	assert_int_equal(image.node.host_random, 0x112233);
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.map_count, 1);
 	store_image_free(&image);
-	restart_on(world, "id-2", "11223344"); /* it now belongs to this host */
-	assert_false(store_was_copied(world->store));
-	restart_on(world, "id-3", "");
-	assert_true(store_was_copied(world->store));
+	restart_on(fixture, "id-2", "11223344"); /* it now belongs to this host */
+	assert_false(store_was_copied(fixture->store));
+	restart_on(fixture, "id-3", "");
+	assert_true(store_was_copied(fixture->store));
 }
 
-static struct dsm_reservation_record on_machine(struct world *world, const char *id,
+static struct dsm_reservation_record record_after_restart_on(struct fixture *fixture, const char *id,
 						enum dsm_reservation_intent intent)
 {
 	struct store_change put = changes[8];
@@ -764,50 +764,50 @@ static struct dsm_reservation_record on_machine(struct world *world, const char 
 	put.reservation.record.intent = intent;
 	put.reservation.record.key = 1;
 	put.reservation.record.old_key = 2;
-	apply(world, &put);
-	restart_on(world, id, "");
-	image = load(world);
+	apply(fixture, &put);
+	restart_on(fixture, id, "");
+	image = load(fixture);
 	record = image.reservations[0].record;
 	store_image_free(&image);
 	return record;
 }
 
-static void a_folder_of_another_machine_has_no_keys(void **state)
+static void state_copied_from_other_host_drops_registrations(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 
-	restart_on(world, "id-1", "");
-	assert_int_equal(on_machine(world, "id-1", DSM_RESERVATION_IN).intent, DSM_RESERVATION_IN);
-	assert_int_equal(on_machine(world, "id-2", DSM_RESERVATION_IN).intent, DSM_RESERVATION_TWIN);
-	assert_int_equal(on_machine(world, "id-3", DSM_RESERVATION_LOST).intent, DSM_RESERVATION_TWIN);
-	assert_int_equal(on_machine(world, "id-4", DSM_RESERVATION_FENCED).intent, DSM_RESERVATION_FENCED);
-	assert_int_equal(on_machine(world, "id-5", DSM_RESERVATION_OUT).key, 0);
-	assert_int_equal(on_machine(world, "id-6", DSM_RESERVATION_IN).old_key, 0);
+	restart_on(fixture, "id-1", "");
+	assert_int_equal(record_after_restart_on(fixture, "id-1", DSM_RESERVATION_IN).intent, DSM_RESERVATION_IN);
+	assert_int_equal(record_after_restart_on(fixture, "id-2", DSM_RESERVATION_IN).intent, DSM_RESERVATION_DUPLICATE_ID);
+	assert_int_equal(record_after_restart_on(fixture, "id-3", DSM_RESERVATION_LOST).intent, DSM_RESERVATION_DUPLICATE_ID);
+	assert_int_equal(record_after_restart_on(fixture, "id-4", DSM_RESERVATION_FENCED).intent, DSM_RESERVATION_FENCED);
+	assert_int_equal(record_after_restart_on(fixture, "id-5", DSM_RESERVATION_OUT).key, 0);
+	assert_int_equal(record_after_restart_on(fixture, "id-6", DSM_RESERVATION_IN).old_key, 0);
 }
 
 /* Otherwise the old sessions would remain on the target, and pathd would not drain their writes. */
-static void a_machine_with_a_new_id_keeps_its_isids(void **state)
+static void new_machine_id_on_same_host_keeps_isids(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	restart_on(world, this_machine.id, this_machine.host);
-	put_everything(world, all);
-	restart_on(world, "id-2", this_machine.host);
-	assert_false(store_was_copied(world->store));
-	restart_on(world, "id-3", this_machine.host);
-	assert_false(store_was_copied(world->store));
-	image = load(world);
+	restart_on(fixture, this_machine.id, this_machine.host);
+	put_everything(fixture, all);
+	restart_on(fixture, "id-2", this_machine.host);
+	assert_false(store_was_copied(fixture->store));
+	restart_on(fixture, "id-3", this_machine.host);
+	assert_false(store_was_copied(fixture->store));
+	image = load(fixture);
 	assert_int_equal(image.isid_count, 1);
 	store_image_free(&image);
 }
 
-static void lose_folder(const struct world *world)
+static void remove_state_dir(const struct fixture *fixture)
 {
 	char command[120];
 
-	snprintf(command, sizeof(command), "rm -rf %s", world->state_dir);
+	snprintf(command, sizeof(command), "rm -rf %s", fixture->state_dir);
 	assert_int_equal(system(command), 0);
 }
 
@@ -815,54 +815,54 @@ static void lose_folder(const struct world *world)
  * The container has no machine ID and a new host name on each start. Its state directory is a
  * persistent volume.
  */
-static void a_container_that_is_made_anew_asks_about_its_writes(void **state)
+static void recreated_container_keeps_isids_and_open_nexuses(void **state)
 {
 	const struct store_change open = {
 		.kind = STORE_OPEN_NEXUS,
 		.open_nexus.key = { .initiator_name = NODE, .target_name = DISK },
 	};
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	lose_folder(world);
-	restart_on(world, "", this_machine.host);
-	put_everything(world, all);
-	apply(world, &open);
-	restart_on(world, "", "11223344");
-	assert_false(store_was_copied(world->store));
-	image = load(world);
+	remove_state_dir(fixture);
+	restart_on(fixture, "", this_machine.host);
+	put_everything(fixture, all);
+	apply(fixture, &open);
+	restart_on(fixture, "", "11223344");
+	assert_false(store_was_copied(fixture->store));
+	image = load(fixture);
 	assert_int_equal(image.isid_count, 1);
 	assert_int_equal(image.open_nexus_count, 1);
 	store_image_free(&image);
 }
 
 /* A diskless host starts with an empty state directory on every boot. */
-static void a_lost_folder_costs_no_isid(void **state)
+static void isids_are_stable_without_state_directory(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 
 	for (int start = 0; start < 2; start++) {
 		struct store_image image;
 
-		lose_folder(world);
-		restart_on(world, start == 0 ? "id-1" : "id-2", this_machine.host);
-		image = load(world);
+		remove_state_dir(fixture);
+		restart_on(fixture, start == 0 ? "id-1" : "id-2", this_machine.host);
+		image = load(fixture);
 		assert_int_equal(image.node.host_random, 0x0a0b0c);
 		store_image_free(&image);
 	}
 }
 
-static void a_forgotten_map_takes_all_of_it_along(void **state)
+static void map_removal_deletes_paths_but_keeps_reservation(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
 	const struct store_change removal = { .kind = STORE_REMOVE_MAP, .map = changes[5].map };
 	struct store_image image;
 
-	put_everything(world, all);
-	apply(world, &removal);
-	image = load(world);
+	put_everything(fixture, all);
+	apply(fixture, &removal);
+	image = load(fixture);
 	assert_int_equal(image.map_count + image.path_count + image.map_target_count, 0);
 	assert_int_equal(image.reservation_count, 1); /* needs its own removal request */
 	store_image_free(&image);
@@ -885,9 +885,9 @@ static void on_done(void *owner, int code, const struct fault *fault)
 	submitted->codes[submitted->done++] = code;
 }
 
-static void submissions_fail_alone_and_keep_their_order(void **state)
+static void submissions_fail_independently_and_keep_order(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct submitted submitted = { 0 };
 	struct store_change change = { .kind = STORE_PUT_PORTAL };
 	const struct store_change bad = { .kind = STORE_PUT_PATH, .path = { .wwid = "none" } };
@@ -897,10 +897,10 @@ static void submissions_fail_alone_and_keep_their_order(void **state)
 
 	assert_true(sd_event_new(&event) >= 0);
 	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
-	store_attach(world->store, pool);
+	store_attach(fixture->store, pool);
 	for (int i = 0; i < SUBMISSIONS; i++) {
 		change.portal.address.port = (uint16_t)(1 + i);
-		assert_int_equal(store_submit(world->store, i % 10 == 9 ? &bad : &change, 1, on_done,
+		assert_int_equal(store_submit(fixture->store, i % 10 == 9 ? &bad : &change, 1, on_done,
 					      &submitted),
 				 0);
 	}
@@ -912,7 +912,7 @@ static void submissions_fail_alone_and_keep_their_order(void **state)
 		assert_int_equal(submitted.codes[i], i % 10 == 9 ? -ENOENT : 0);
 	pool_free(pool, 1000);
 	sd_event_unref(event);
-	image = load(world);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, SUBMISSIONS * 9 / 10);
 	for (size_t i = 1; i < image.portal_count; i++)
 		assert_true(image.portals[i - 1].address.port < image.portals[i].address.port);
@@ -920,9 +920,9 @@ static void submissions_fail_alone_and_keep_their_order(void **state)
 }
 
 /* RLIMIT_FSIZE simulates a full disk. */
-static void a_full_disk_is_told_and_gets_over(void **state)
+static void writes_fail_on_full_disk_and_succeed_afterwards(void **state)
 {
-	struct world *world = *state;
+	struct fixture *fixture = *state;
 	struct submitted submitted = { 0 };
 	struct store_change change = { .kind = STORE_PUT_PORTAL };
 	struct store_image image;
@@ -936,26 +936,26 @@ static void a_full_disk_is_told_and_gets_over(void **state)
 	full = (struct rlimit){ 4096, before.rlim_max };
 	assert_true(sd_event_new(&event) >= 0);
 	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
-	store_attach(world->store, pool);
+	store_attach(fixture->store, pool);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &full), 0);
 	for (int i = 0; i < 10; i++) {
 		change.portal.address.port = (uint16_t)(1 + i);
-		store_submit(world->store, &change, 1, on_done, &submitted);
+		store_submit(fixture->store, &change, 1, on_done, &submitted);
 	}
 	pool_drain(pool);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
 	assert_int_equal(submitted.done, 10);
 	for (int i = 0; i < 10; i++)
 		assert_true(submitted.codes[i] < 0);
-	image = load(world);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 0);
 	store_image_free(&image);
-	store_submit(world->store, &change, 1, on_done, &submitted);
+	store_submit(fixture->store, &change, 1, on_done, &submitted);
 	pool_free(pool, 0);
 	sd_event_unref(event);
 	assert_int_equal(submitted.codes[10], 0);
-	reopen(world);
-	image = load(world);
+	reopen(fixture);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 1);
 	store_image_free(&image);
 }
@@ -973,10 +973,10 @@ static void submit_another(void *owner, int code, const struct fault *fault)
 		store_submit(submitted->store, &change, 1, submit_another, submitted);
 }
 
-static void the_end_waits_for_what_was_submitted(void **state)
+static void shutdown_completes_pending_submissions(void **state)
 {
-	struct world *world = *state;
-	struct submitted submitted = { .store = world->store };
+	struct fixture *fixture = *state;
+	struct submitted submitted = { .store = fixture->store };
 	const struct store_change change = { .kind = STORE_PUT_PORTAL };
 	struct store_image image;
 	sd_event *event;
@@ -984,13 +984,13 @@ static void the_end_waits_for_what_was_submitted(void **state)
 
 	assert_true(sd_event_new(&event) >= 0);
 	assert_int_equal(pool_new(event, 1, true, &pool, NULL), 0);
-	store_attach(world->store, pool);
-	assert_int_equal(store_submit(world->store, &change, 1, submit_another, &submitted), 0);
+	store_attach(fixture->store, pool);
+	assert_int_equal(store_submit(fixture->store, &change, 1, submit_another, &submitted), 0);
 	pool_free(pool, 0);
 	sd_event_unref(event);
 	assert_int_equal(submitted.done, 5);
-	reopen(world);
-	image = load(world);
+	reopen(fixture);
+	image = load(fixture);
 	assert_int_equal(image.portal_count, 5);
 	store_image_free(&image);
 }
@@ -1000,36 +1000,36 @@ static void the_end_waits_for_what_was_submitted(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		WITH_STORE(everything_comes_back),
-		WITH_STORE(putting_again_replaces_and_keeps_the_place),
-		WITH_STORE(a_target_that_is_put_again_has_the_portals_that_follow),
-		WITH_STORE(removing),
+		WITH_STORE(all_record_types_survive_reopen),
+		WITH_STORE(put_replaces_record_and_keeps_order),
+		WITH_STORE(replacing_target_clears_its_portals),
+		WITH_STORE(removal_deletes_only_dependent_records),
 		WITH_STORE(login_ids_are_not_used_again),
 		WITH_STORE(an_isid_never_changes),
-		WITH_STORE(all_or_nothing),
+		WITH_STORE(failed_transaction_changes_nothing),
 		WITH_STORE(two_maps_cannot_have_one_name),
-		WITH_STORE(nobody_else_reads_or_opens_it),
+		WITH_STORE(database_is_private_and_locked),
 		WITH_STORE(version_1_is_upgraded),
 		WITH_STORE(a_new_login_option_gets_its_column),
 		WITH_STORE(a_newer_schema_is_refused),
 		WITH_STORE(a_foreign_database_is_refused),
 		WITH_STORE(garbage_is_refused),
-		WITH_STORE(a_row_nobody_wrote_is_refused),
-		WITH_STORE(a_reservation_nobody_wrote_is_refused),
-		WITH_STORE(a_damaged_cache_is_learnt_anew),
-		WITH_STORE(what_cannot_be_read_is_not_called_damaged),
-		WITH_STORE(what_discovery_found_is_no_reason_to_stay_away),
-		WITH_STORE(the_copy_is_the_way_out),
-		WITH_STORE(a_database_that_vanished_is_not_begun_anew),
-		WITH_STORE(a_folder_of_another_machine_gets_new_isids),
-		WITH_STORE(a_folder_of_another_machine_has_no_keys),
-		WITH_STORE(a_machine_with_a_new_id_keeps_its_isids),
-		WITH_STORE(a_container_that_is_made_anew_asks_about_its_writes),
-		WITH_STORE(a_lost_folder_costs_no_isid),
-		WITH_STORE(a_forgotten_map_takes_all_of_it_along),
-		WITH_STORE(submissions_fail_alone_and_keep_their_order),
-		WITH_STORE(the_end_waits_for_what_was_submitted),
-		WITH_STORE(a_full_disk_is_told_and_gets_over),
+		WITH_STORE(invalid_map_row_is_rejected),
+		WITH_STORE(invalid_reservation_row_is_rejected),
+		WITH_STORE(corrupt_cache_rows_are_discarded),
+		WITH_STORE(read_error_is_not_reported_as_corruption),
+		WITH_STORE(corrupt_discovery_index_does_not_prevent_open),
+		WITH_STORE(corrupt_database_is_restored_from_backup),
+		WITH_STORE(missing_database_with_backup_is_not_recreated),
+		WITH_STORE(state_copied_from_other_host_gets_new_isids),
+		WITH_STORE(state_copied_from_other_host_drops_registrations),
+		WITH_STORE(new_machine_id_on_same_host_keeps_isids),
+		WITH_STORE(recreated_container_keeps_isids_and_open_nexuses),
+		WITH_STORE(isids_are_stable_without_state_directory),
+		WITH_STORE(map_removal_deletes_paths_but_keeps_reservation),
+		WITH_STORE(submissions_fail_independently_and_keep_order),
+		WITH_STORE(shutdown_completes_pending_submissions),
+		WITH_STORE(writes_fail_on_full_disk_and_succeed_afterwards),
 	};
 
 	return cmocka_run_group_tests_name("store", tests, NULL, NULL);

@@ -46,17 +46,17 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	char folder[] = "/tmp/pathd-test-system-XXXXXX";
+	char dir[] = "/tmp/pathd-test-system-XXXXXX";
 	struct system_maps maps = { 0 };
 	char command[1200], found[64] = "";
 
-	assert_non_null(mkdtemp(folder));
-	snprintf(command, sizeof(command), "cd %s && %s && echo '%s' >proc/self/mountinfo", folder, devices,
+	assert_non_null(mkdtemp(dir));
+	snprintf(command, sizeof(command), "cd %s && %s && echo '%s' >proc/self/mountinfo", dir, devices,
 		 row->mounts);
 	assert_int_equal(system(command), 0);
-	system_maps_add(folder, "/var/lib/pathd", &maps);
-	system_maps_add(folder, "/var/lib", &maps); /* must not add duplicates */
-	snprintf(command, sizeof(command), "rm -rf %s", folder);
+	system_maps_add(dir, "/var/lib/pathd", &maps);
+	system_maps_add(dir, "/var/lib", &maps); /* must not add duplicates */
+	snprintf(command, sizeof(command), "rm -rf %s", dir);
 	assert_int_equal(system(command), 0);
 	for (size_t i = 0; i < maps.count; i++)
 		strcat(strcat(found, maps.wwids[i]), " ");

@@ -35,7 +35,7 @@ static void add(struct varlink_input *input, const char *bytes, size_t length)
 	}
 }
 
-static void messages_come_whole(void **state)
+static void only_complete_messages_are_returned(void **state)
 {
 	struct varlink_input input = { 0 };
 	const char *message;
@@ -55,7 +55,7 @@ static void messages_come_whole(void **state)
 	varlink_input_free(&input);
 }
 
-static void a_message_has_a_limit(void **state)
+static void oversized_message_is_rejected(void **state)
 {
 	struct varlink_input input = { 0 };
 	struct fault fault = { 0 };
@@ -83,7 +83,7 @@ struct call_row {
 	const char *name;
 	const char *text;
 	int result;
-	const char *says; /* substring of the error message */
+	const char *error_text; /* substring of the error message */
 };
 
 static const struct call_row call_rows[] = {
@@ -129,8 +129,8 @@ static void check_call(void **state)
 	assert_int_equal(varlink_call_parse(row->text, strlen(row->text), &call, &fault),
 			 row->result);
 	assert_int_equal(fault.code, row->result);
-	if (row->says)
-		assert_non_null(strstr(fault.text, row->says));
+	if (row->error_text)
+		assert_non_null(strstr(fault.text, row->error_text));
 	else
 		assert_true(varlink_call_interface_is(&call, "org.pathd"));
 	varlink_call_free(&call);
@@ -159,7 +159,7 @@ struct idl_row {
 	const char *name;
 	const char *text;
 	int result;
-	const char *says;
+	const char *error_text;
 };
 
 static const struct idl_row idl_rows[] = {
@@ -190,14 +190,14 @@ static void check_idl(void **state)
 
 	assert_int_equal(idl_parse(row->text, &idl, &fault), row->result);
 	assert_int_equal(fault.code, row->result);
-	if (row->says)
-		assert_non_null(strstr(fault.text, row->says));
+	if (row->error_text)
+		assert_non_null(strstr(fault.text, row->error_text));
 	else
 		assert_string_equal(idl_name(idl), "a.b");
 	idl_free(idl);
 }
 
-static void the_read_mark_is_found(void **state)
+static void read_annotation_is_parsed(void **state)
 {
 	struct fault fault = { 0 };
 	struct idl *idl = NULL;
@@ -262,18 +262,18 @@ static void check_parameters(void **state)
 {
 	const struct check_row *row = *state;
 	struct json_object *object = row->parameters ? json_tokener_parse(row->parameters) : NULL;
-	struct idl_complaint complaint;
+	struct idl_violation violation;
 	struct fault fault = { 0 };
 	struct idl *idl = NULL;
 	int result;
 
 	assert_int_equal(idl_parse(check_text, &idl, &fault), 0);
-	result = idl_check(&idl_method_find(idl, "M")->in, object, &complaint);
+	result = idl_check(&idl_method_find(idl, "M")->in, object, &violation);
 	assert_int_equal(result, row->parameter ? -EINVAL : 0);
 	if (row->parameter) {
-		assert_string_equal(complaint.parameter, row->parameter);
-		assert_string_equal(complaint.allowed, row->allowed);
-		assert_true(strlen(complaint.reason) > 0);
+		assert_string_equal(violation.parameter, row->parameter);
+		assert_string_equal(violation.allowed, row->allowed);
+		assert_true(strlen(violation.reason) > 0);
 	}
 	json_object_put(object);
 	idl_free(idl);
@@ -289,10 +289,10 @@ static void check_parameters(void **state)
 int main(void)
 {
 	const struct CMUnitTest single[] = {
-		cmocka_unit_test(messages_come_whole),
-		cmocka_unit_test(a_message_has_a_limit),
+		cmocka_unit_test(only_complete_messages_are_returned),
+		cmocka_unit_test(oversized_message_is_rejected),
 		cmocka_unit_test(replies_are_framed),
-		cmocka_unit_test(the_read_mark_is_found),
+		cmocka_unit_test(read_annotation_is_parsed),
 	};
 	struct CMUnitTest tests[ARRAY_SIZE(call_rows) + ARRAY_SIZE(idl_rows) +
 				ARRAY_SIZE(check_rows)] = { 0 };

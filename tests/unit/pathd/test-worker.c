@@ -26,106 +26,106 @@
 static struct worker worker;
 
 /** Many descriptors that become ready together, and a timer that is already due. */
-static struct crowd {
+static struct burst {
 	struct message message;
 	struct watch watches[600];
 	struct timer timer;
 	size_t seen, seen_before_timer;
 	sem_t fired;
-} crowd;
+} burst;
 
 static void on_ready(struct worker *of, struct watch *watch, uint32_t events)
 {
-	crowd.seen++;
+	burst.seen++;
 	worker_unwatch(of, watch);
 }
 
 static void on_timer(void *context, struct timer *timer)
 {
-	crowd.seen_before_timer = crowd.seen;
-	sem_post(&crowd.fired);
+	burst.seen_before_timer = burst.seen;
+	sem_post(&burst.fired);
 }
 
-static void gather(void *context, struct message *message)
+static void start_burst(void *context, struct message *message)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(crowd.watches); i++) {
-		crowd.watches[i] = (struct watch){ .fd = eventfd(1, 0), .ready = on_ready };
-		worker_watch(&worker, &crowd.watches[i], EPOLLIN);
+	for (size_t i = 0; i < ARRAY_SIZE(burst.watches); i++) {
+		burst.watches[i] = (struct watch){ .fd = eventfd(1, 0), .ready = on_ready };
+		worker_watch(&worker, &burst.watches[i], EPOLLIN);
 	}
 	timers_reserve(&worker.timers, 1);
-	crowd.timer.fire = on_timer;
-	timer_arm(&worker.timers, &crowd.timer, worker.clock.now_ns + 1);
+	burst.timer.fire = on_timer;
+	timer_arm(&worker.timers, &burst.timer, worker.clock.now_ns + 1);
 }
 
-static void all_that_is_ready_is_read_before_timers_fire(void **state)
+static void ready_descriptors_are_handled_before_timers(void **state)
 {
 	struct mailbox outbox;
 
 	assert_int_equal(mailbox_open(&outbox), 0);
 	assert_int_equal(worker_start(&worker, &outbox, 0, 0), 0);
-	sem_init(&crowd.fired, 0, 0);
-	crowd.message.run = gather;
-	mailbox_post(&worker.mailbox, &crowd.message);
-	sem_wait(&crowd.fired);
+	sem_init(&burst.fired, 0, 0);
+	burst.message.run = start_burst;
+	mailbox_post(&worker.mailbox, &burst.message);
+	sem_wait(&burst.fired);
 	worker_stop(&worker);
 	mailbox_close(&outbox);
-	for (size_t i = 0; i < ARRAY_SIZE(crowd.watches); i++)
-		close(crowd.watches[i].fd);
-	assert_int_equal(crowd.seen_before_timer, ARRAY_SIZE(crowd.watches));
+	for (size_t i = 0; i < ARRAY_SIZE(burst.watches); i++)
+		close(burst.watches[i].fd);
+	assert_int_equal(burst.seen_before_timer, ARRAY_SIZE(burst.watches));
 }
 
 /*
  * Each revalidation pauses all LUNs of the target for some milliseconds and restarts in-flight I/O.
  */
-static void a_unit_that_repeats_itself_is_not_heard_each_time(void **state)
+static void repeated_lun_changes_are_rate_limited(void **state)
 {
-	struct link_unrest unrest = { 0 };
+	struct link_change_limit change_limit = { 0 };
 	unsigned int holds = 0;
 
 	for (uint64_t now_ms = 1000000; now_ms < 1010000; now_ms++)
-		holds += unrest_allows(&unrest, now_ms);
+		holds += change_limit_allows(&change_limit, now_ms);
 	assert_in_range(holds, 8 + 19, 8 + 20);
-	assert_true(unrest.due);
+	assert_true(change_limit.due);
 	/* One LUN change per second is never delayed. */
 	for (uint64_t now_ms = 1020000; now_ms < 1080000; now_ms += 1000)
-		assert_true(unrest_allows(&unrest, now_ms));
+		assert_true(change_limit_allows(&change_limit, now_ms));
 }
 
 /* ---- notifications to the main event loop ---- */
 
-static struct told {
+static struct notified {
 	unsigned int asyncs, drops, doubts, clients;
-	uint64_t last_doubt;
+	uint64_t last_suspect_count;
 	uint32_t last_clients;
-} told;
+} notified;
 
 static void on_async(void *owner, uint32_t session_id, uint32_t nexus,
 		     const struct plane_async *async)
 {
-	told.asyncs++;
-	told.drops += async->event == ISCSI_ASYNC_SESSION_DROP;
+	notified.asyncs++;
+	notified.drops += async->event == ISCSI_ASYNC_SESSION_DROP;
 }
 
-static void on_doubted(void *owner, uint32_t session_id, uint64_t doubts)
+static void on_luns_suspect(void *owner, uint32_t session_id, uint64_t doubts)
 {
-	told.doubts++;
-	told.last_doubt = doubts;
+	notified.doubts++;
+	notified.last_suspect_count = doubts;
 }
 
 static void on_clients(void *owner, uint32_t map_id, uint32_t clients)
 {
-	told.clients++;
-	told.last_clients = clients;
+	notified.clients++;
+	notified.last_clients = clients;
 }
 
 /*
  * The main loop may be blocked for a long time. Repeated events must not exhaust memory meanwhile.
  */
-static void what_repeats_itself_is_told_a_few_times(void **state)
+static void repeated_notifications_are_coalesced(void **state)
 {
 	static const struct plane_events events = {
 		.session_async = on_async,
-		.session_doubted = on_doubted,
+		.session_luns_suspect = on_luns_suspect,
 		.map_clients = on_clients,
 	};
 	const struct plane_async vendor = { .event = ISCSI_ASYNC_VENDOR };
@@ -137,29 +137,29 @@ static void what_repeats_itself_is_told_a_few_times(void **state)
 	assert_int_equal(mailbox_open(&plane.inbox), 0);
 	worker = (struct worker){ .outbox = &plane.inbox };
 	for (unsigned int round = 1; round <= 2; round++) {
-		told = (struct told){ 0 };
+		notified = (struct notified){ 0 };
 		for (uint32_t i = 1; i <= 1000; i++) {
-			engine_tell_async(&worker, &link, &vendor);
+			engine_notify_async(&worker, &link, &vendor);
 			worker.doubts = i;
-			engine_tell_doubt(&worker, &link);
+			engine_notify_luns_suspect(&worker, &link);
 			counter_set(map.counters.clients, i);
-			engine_tell_map_clients(&worker, &map);
+			engine_notify_map_clients(&worker, &map);
 		}
-		engine_tell_async(&worker, &link, &drop);
+		engine_notify_async(&worker, &link, &drop);
 		mailbox_drain(&plane.inbox, &plane);
-		assert_in_range(told.asyncs, 2, 100);
-		assert_int_equal(told.drops, 1);
-		assert_int_equal(told.doubts, 1);
-		assert_int_equal(told.last_doubt, 1000);
-		assert_int_equal(told.clients, 1);
-		assert_int_equal(told.last_clients, 1000);
+		assert_in_range(notified.asyncs, 2, 100);
+		assert_int_equal(notified.drops, 1);
+		assert_int_equal(notified.doubts, 1);
+		assert_int_equal(notified.last_suspect_count, 1000);
+		assert_int_equal(notified.clients, 1);
+		assert_int_equal(notified.last_clients, 1000);
 	}
 	mailbox_close(&plane.inbox);
 }
 
 /* ---- memory ---- */
 
-static void buffers_that_are_kept_go_before_others_lack_memory(void **state)
+static void cached_buffers_are_freed_under_memory_pressure(void **state)
 {
 	struct buffers buffers = { .keep_bytes_max = 1 << 20, .bytes_max = 1 << 20 };
 	void *large = buffer_get(&buffers, 512 << 10);
@@ -182,24 +182,24 @@ static void buffers_that_are_kept_go_before_others_lack_memory(void **state)
 }
 
 /** An NBD client without an I/O thread, so its requests stay in flight. */
-struct customer {
+struct test_client {
 	struct nbd_client client;
-	int end; /* the client's end of the socket pair */
+	int peer_fd; /* the client's end of the socket pair */
 };
 
-static void open_shop(void)
+static void setup_worker(void)
 {
 	worker = (struct worker){ .epoll_fd = -1, .memory.buffers.bytes_max = 128 << 20 };
 	worker.memory.staging = malloc(WORKER_STAGING_BYTES);
 	list_init(&worker.fresh);
 	list_init(&worker.delayed);
 	list_init(&worker.dirty_clients);
-	list_init(&worker.starved_clients);
-	list_init(&worker.stranded_clients);
-	list_init(&worker.holding_clients);
+	list_init(&worker.memory_waiters);
+	list_init(&worker.memory_waiters_no_path);
+	list_init(&worker.memory_waiters_holding);
 }
 
-static void close_shop(void)
+static void teardown_worker(void)
 {
 	assert_int_equal(worker.memory.buffers.used_bytes, 0);
 	while (worker.memory.requests) {
@@ -225,114 +225,114 @@ static void open_map(struct engine_map *map)
 	list_init(&map->waiting_node);
 	list_init(&map->ordered);
 	list_init(&map->undrained);
-	service_describe(map);
+	service_update_export(map);
 }
 
-static void enter(struct customer *customer, struct engine_map *map)
+static void connect_client(struct test_client *test_client, struct engine_map *map)
 {
-	struct nbd_client *client = &customer->client;
+	struct nbd_client *client = &test_client->client;
 	int ends[2];
 
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
-	customer->end = ends[1];
+	test_client->peer_fd = ends[1];
 	*client = (struct nbd_client){
 		.map = map,
 		.state = CLIENT_TRANSMISSION,
 		.watch = { .fd = ends[0], .events = EPOLLIN },
 	};
 	list_init(&client->node);
-	list_init(&client->line_node);
+	list_init(&client->memory_wait_node);
 	list_init(&client->running);
 	list_init(&client->output.replies);
 	list_init(&client->output.dirty_node);
 }
 
-static void leave(struct customer *customer)
+static void close_client(struct test_client *test_client)
 {
-	close(customer->client.watch.fd);
-	close(customer->end);
+	close(test_client->client.watch.fd);
+	close(test_client->peer_fd);
 }
 
-static void ask_to_read(struct customer *customer, uint32_t length)
+static void send_read(struct test_client *test_client, uint32_t length)
 {
 	uint8_t bytes[NBD_REQUEST_BYTES] = { 0 };
 
 	put_be32(bytes, 0x25609513);
 	put_be32(bytes + 24, length);
-	assert_int_equal(write(customer->end, bytes, sizeof(bytes)), sizeof(bytes));
-	client_on_ready(&worker, &customer->client.watch, EPOLLIN);
+	assert_int_equal(write(test_client->peer_fd, bytes, sizeof(bytes)), sizeof(bytes));
+	client_on_ready(&worker, &test_client->client.watch, EPOLLIN);
 }
 
-static bool is_answered(const struct customer *customer)
+static bool has_reply(const struct test_client *test_client)
 {
 	uint8_t answer[NBD_REPLY_HEADER_MAX];
 
-	return read(customer->end, answer, sizeof(answer)) > 0;
+	return read(test_client->peer_fd, answer, sizeof(answer)) > 0;
 }
 
 /* The client's next request needs both memory and the completion of one of its earlier requests. */
-static void who_has_too_many_requests_is_not_woken_by_memory(void **state)
+static void client_at_request_limit_is_not_resumed_by_free_memory(void **state)
 {
 	struct buffers *buffers = &worker.memory.buffers;
-	struct customer customer;
+	struct test_client test_client;
 	struct engine_map map;
-	void *of_others[3];
+	void *other_buffers[3];
 
-	open_shop();
+	setup_worker();
 	open_map(&map);
 	map.removed = true; /* requests complete immediately */
-	enter(&customer, &map);
-	customer.client.requests = CLIENT_REQUESTS_MAX;
-	for (size_t i = 0; i < ARRAY_SIZE(of_others); i++)
-		of_others[i] = buffer_get(buffers, NBD_PAYLOAD_MAX);
-	ask_to_read(&customer, NBD_PAYLOAD_MAX);
-	assert_true(customer.client.paused);
-	for (size_t i = 0; i < ARRAY_SIZE(of_others); i++)
-		buffer_put(buffers, of_others[i], NBD_PAYLOAD_MAX);
-	assert_false(clients_feed(&worker)); /* true would cause an endless loop */
-	assert_false(is_answered(&customer));
+	connect_client(&test_client, &map);
+	test_client.client.requests = CLIENT_REQUESTS_MAX;
+	for (size_t i = 0; i < ARRAY_SIZE(other_buffers); i++)
+		other_buffers[i] = buffer_get(buffers, NBD_PAYLOAD_MAX);
+	send_read(&test_client, NBD_PAYLOAD_MAX);
+	assert_true(test_client.client.paused);
+	for (size_t i = 0; i < ARRAY_SIZE(other_buffers); i++)
+		buffer_put(buffers, other_buffers[i], NBD_PAYLOAD_MAX);
+	assert_false(clients_resume_waiting(&worker)); /* true would cause an endless loop */
+	assert_false(has_reply(&test_client));
 
-	customer.client.requests--;
-	list_append(&worker.dirty_clients, &customer.client.output.dirty_node);
+	test_client.client.requests--;
+	list_append(&worker.dirty_clients, &test_client.client.output.dirty_node);
 	clients_flush(&worker);
-	assert_true(is_answered(&customer));
-	leave(&customer);
-	close_shop();
+	assert_true(has_reply(&test_client));
+	close_client(&test_client);
+	teardown_worker();
 }
 
 /* Many clients of an array with a long outage must not starve the clients of other arrays. */
-static void who_has_no_path_leaves_memory_to_others(void **state)
+static void clients_without_path_leave_memory_for_others(void **state)
 {
-	struct customer stranded[40], other;
+	struct test_client no_path_clients[40], other;
 	struct engine_map lost, good;
 	struct mailbox outbox;
 	size_t served = 0;
 
 	assert_int_equal(mailbox_open(&outbox), 0);
-	open_shop();
+	setup_worker();
 	worker.outbox = &outbox;
 	open_map(&lost);
 	open_map(&good);
 	lost.no_path.starved = true;
-	enter(&other, &good);
-	for (size_t i = 0; i < ARRAY_SIZE(stranded); i++) {
-		enter(&stranded[i], &lost);
+	connect_client(&other, &good);
+	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++) {
+		connect_client(&no_path_clients[i], &lost);
 		for (int request = 0; request < 16; request++)
-			ask_to_read(&stranded[i], 1 << 20);
+			send_read(&no_path_clients[i], 1 << 20);
 	}
 	assert_in_range(buffers_left(&worker.memory.buffers), 64 << 20, 100 << 20);
 	for (uint32_t requests = 1; requests <= 8; requests++) {
-		ask_to_read(&other, 4 << 20);
+		send_read(&other, 4 << 20);
 		assert_int_equal(other.client.requests, requests);
 	}
 
 	/* Waiting clients resume when a path recovers, even though no memory was freed. */
-	for (size_t i = 0; i < ARRAY_SIZE(stranded); i++)
-		served -= stranded[i].client.requests;
-	map_feed(&worker, &lost);
+	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++)
+		served -= no_path_clients[i].client.requests;
+	map_on_usable_path(&worker, &lost);
 	clients_flush(&worker);
-	for (size_t i = 0; i < ARRAY_SIZE(stranded); i++)
-		served += stranded[i].client.requests;
+	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++)
+		served += no_path_clients[i].client.requests;
 	assert_in_range(served, 1, 100);
 
 	lost.refusal = good.refusal = EIO;
@@ -340,14 +340,14 @@ static void who_has_no_path_leaves_memory_to_others(void **state)
 		io_run_fresh(&worker);
 		clients_flush(&worker);
 	}
-	assert_true(is_answered(&other));
-	for (size_t i = 0; i < ARRAY_SIZE(stranded); i++) {
-		assert_int_equal(stranded[i].client.requests, 0);
-		assert_true(is_answered(&stranded[i]));
-		leave(&stranded[i]);
+	assert_true(has_reply(&other));
+	for (size_t i = 0; i < ARRAY_SIZE(no_path_clients); i++) {
+		assert_int_equal(no_path_clients[i].client.requests, 0);
+		assert_true(has_reply(&no_path_clients[i]));
+		close_client(&no_path_clients[i]);
 	}
-	leave(&other);
-	close_shop();
+	close_client(&other);
+	teardown_worker();
 	mailbox_close(&outbox);
 }
 
@@ -363,25 +363,25 @@ static void check_queueing_time(enum plane_no_path action, uint32_t timeout_ms, 
 	struct mailbox outbox;
 
 	assert_int_equal(mailbox_open(&outbox), 0);
-	open_shop();
+	setup_worker();
 	worker.outbox = &outbox;
 	assert_int_equal(timers_reserve(&worker.timers, 1), 0);
 	open_map(&map);
 	map.no_path.action = action;
 	map.no_path.timeout_ms = timeout_ms;
 	worker.clock.now_ns = OUTAGE_START_NS;
-	map_starve(&worker, &map);
+	map_on_no_path(&worker, &map);
 	if (queued_ms > 0) {
 		/* A later request does not restart the timer. */
 		worker.clock.now_ns = end_ns - 1;
-		map_starve(&worker, &map);
+		map_on_no_path(&worker, &map);
 		timers_run(&worker.timers, end_ns - 1, &worker);
 		assert_false(map.no_path.expired);
 		timers_run(&worker.timers, end_ns, &worker);
 	}
 	assert_true(map.no_path.expired);
 	timers_close(&worker.timers);
-	close_shop();
+	teardown_worker();
 	mailbox_close(&outbox);
 }
 
@@ -398,14 +398,14 @@ static void no_path_fail_ignores_the_timeout(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(who_has_too_many_requests_is_not_woken_by_memory),
-		cmocka_unit_test(who_has_no_path_leaves_memory_to_others),
+		cmocka_unit_test(client_at_request_limit_is_not_resumed_by_free_memory),
+		cmocka_unit_test(clients_without_path_leave_memory_for_others),
 		cmocka_unit_test(queueing_stops_exactly_at_no_path_timeout),
 		cmocka_unit_test(no_path_fail_ignores_the_timeout),
-		cmocka_unit_test(what_repeats_itself_is_told_a_few_times),
-		cmocka_unit_test(buffers_that_are_kept_go_before_others_lack_memory),
-		cmocka_unit_test(all_that_is_ready_is_read_before_timers_fire),
-		cmocka_unit_test(a_unit_that_repeats_itself_is_not_heard_each_time),
+		cmocka_unit_test(repeated_notifications_are_coalesced),
+		cmocka_unit_test(cached_buffers_are_freed_under_memory_pressure),
+		cmocka_unit_test(ready_descriptors_are_handled_before_timers),
+		cmocka_unit_test(repeated_lun_changes_are_rate_limited),
 	};
 
 	return cmocka_run_group_tests_name("worker", tests, NULL, NULL);

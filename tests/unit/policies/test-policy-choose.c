@@ -18,7 +18,7 @@
 struct step {
 	uint32_t inflight[PATHS];
 	uint64_t bytes[PATHS];
-	uint64_t answer_ns[PATHS];
+	uint64_t latency_ns[PATHS];
 	uint64_t next_lba[PATHS];
 	uint32_t weight[PATHS];
 	size_t count;
@@ -56,8 +56,8 @@ static const struct row rows[] = {
 	    { .count = 3, .inflight = { 4, 5, 4 }, .choice = 2 },
 	    { .count = 3, .inflight = { 4, 5, 4 }, .choice = 0 } } },
 	{ "least-queue-depth: the fewest commands, however slow", "least-queue-depth",
-	  { { .count = 2, .inflight = { 1, 2 }, .answer_ns = { 600000000000, 1 }, .choice = 0 },
-	    { .count = 2, .inflight = { 1, 2 }, .answer_ns = { 600000000000, 1 }, .choice = 0 } } },
+	  { { .count = 2, .inflight = { 1, 2 }, .latency_ns = { 600000000000, 1 }, .choice = 0 },
+	    { .count = 2, .inflight = { 1, 2 }, .latency_ns = { 600000000000, 1 }, .choice = 0 } } },
 	{ "least-queue-depth: bytes are nothing to it", "least-queue-depth",
 	  { { .count = 2, .inflight = { 2, 1 }, .bytes = { 0, 9 * MIB }, .choice = 1 } } },
 	{ "weighted-paths: the lowest weight", "weighted-paths",
@@ -114,7 +114,7 @@ static void check_row(void **state)
 
 		for (size_t p = 0; p < PATHS; p++) {
 			loads[p] = (struct policy_nexus_load){ step->inflight[p], step->bytes[p],
-							       step->answer_ns[p] };
+							       step->latency_ns[p] };
 			candidates[p] = (struct policy_candidate){
 				.path_id = 100 + (uint32_t)p,
 				.weight = step->weight[p],
@@ -128,7 +128,7 @@ static void check_row(void **state)
 }
 
 /* A different path ID at the remembered index is a different path. */
-static void least_blocks_knows_paths_by_number(void **state)
+static void least_blocks_tracks_path_by_id(void **state)
 {
 	const struct policy_ops *policy = policy_find("least-blocks");
 	const struct policy_nexus_load loads[2] = { { .inflight = 1, .inflight_bytes = 1 }, { 0 } };
@@ -144,7 +144,7 @@ static void least_blocks_knows_paths_by_number(void **state)
 	assert_int_equal(policy->choose(memory, candidates, 2, &read), 0);
 }
 
-static void policies_are_found(void **state)
+static void policies_are_found_by_name_alias_and_number(void **state)
 {
 	static const char *const names[] = { "failover",	  "round-robin",
 					     "round-robin-subset", "least-queue-depth",
@@ -174,7 +174,7 @@ static void policies_are_found(void **state)
 }
 
 /* The selector does not matter for policies with one path per group. */
-static void policies_name_a_selector(void **state)
+static void each_policy_has_a_kernel_selector(void **state)
 {
 	static const char *const selectors[][2] = {
 		{ "round-robin", "1" },  { "round-robin", "1" }, { "round-robin", "1" },
@@ -197,10 +197,10 @@ int main(void)
 		tests[i].initial_state = (void *)&rows[i];
 	}
 	tests[ARRAY_SIZE(rows)].name = "least-blocks: knows its path by number, not by place";
-	tests[ARRAY_SIZE(rows)].test_func = least_blocks_knows_paths_by_number;
+	tests[ARRAY_SIZE(rows)].test_func = least_blocks_tracks_path_by_id;
 	tests[ARRAY_SIZE(rows) + 1].name = "names, aliases and Microsoft's numbers";
-	tests[ARRAY_SIZE(rows) + 1].test_func = policies_are_found;
+	tests[ARRAY_SIZE(rows) + 1].test_func = policies_are_found_by_name_alias_and_number;
 	tests[ARRAY_SIZE(rows) + 2].name = "every policy has its selector in the kernel";
-	tests[ARRAY_SIZE(rows) + 2].test_func = policies_name_a_selector;
+	tests[ARRAY_SIZE(rows) + 2].test_func = each_policy_has_a_kernel_selector;
 	return cmocka_run_group_tests_name("policy choose", tests, NULL, NULL);
 }

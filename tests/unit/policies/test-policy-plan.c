@@ -172,7 +172,7 @@ static void check_row(void **state)
 }
 
 /* The manager keeps a plan for up to 64 paths on its stack. */
-static void takes_the_most_paths(void **state)
+static void plan_handles_maximum_number_of_paths(void **state)
 {
 	static const struct policy_path path = { .usable = true };
 	struct policy_path paths[POLICY_PATHS_MAX];
@@ -198,6 +198,6 @@ int main(void)
 		tests[i].initial_state = (void *)&rows[i];
 	}
 	tests[ARRAY_SIZE(rows)].name = "64 paths";
-	tests[ARRAY_SIZE(rows)].test_func = takes_the_most_paths;
+	tests[ARRAY_SIZE(rows)].test_func = plan_handles_maximum_number_of_paths;
 	return cmocka_run_group_tests_name("policy plan", tests, NULL, NULL);
 }

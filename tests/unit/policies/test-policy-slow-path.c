@@ -18,7 +18,7 @@
 #define MS (1000 * US)
 #define GOOD_NS (100 * US)
 #define SLOW_NS (30 * MS + GOOD_NS)
-#define LENGTH_NS (10000 * MS)
+#define DURATION_NS (10000 * MS)
 #define DEPTH_MAX 32
 
 struct row {
@@ -44,54 +44,54 @@ struct command {
 	size_t path;
 };
 
-struct play {
+struct sim {
 	const struct policy_ops *policy;
 	uint64_t memory[POLICY_MEMORY_MAX / sizeof(uint64_t)];
-	uint64_t takes_ns[2];
+	uint64_t service_ns[2];
 	struct policy_nexus_load loads[2];
 	struct command commands[DEPTH_MAX];
 	size_t depth;
 };
 
-static void send(struct play *play, struct command *command, uint64_t now_ns)
+static void send(struct sim *sim, struct command *command, uint64_t now_ns)
 {
-	const struct policy_candidate candidates[2] = { { 1, 0, &play->loads[0], 0 },
-							{ 2, 0, &play->loads[1], 0 } };
+	const struct policy_candidate candidates[2] = { { 1, 0, &sim->loads[0], 0 },
+							{ 2, 0, &sim->loads[1], 0 } };
 	const struct policy_io read = { .bytes = 4096, .is_read = true };
 
-	command->path = play->policy->choose(play->memory, candidates, 2, &read);
-	command->done_ns = now_ns + play->takes_ns[command->path];
-	play->loads[command->path].inflight++;
+	command->path = sim->policy->choose(sim->memory, candidates, 2, &read);
+	command->done_ns = now_ns + sim->service_ns[command->path];
+	sim->loads[command->path].inflight++;
 }
 
-static struct command *next_done(struct play *play)
+static struct command *next_done(struct sim *sim)
 {
-	struct command *next = &play->commands[0];
+	struct command *next = &sim->commands[0];
 
-	for (size_t i = 1; i < play->depth; i++)
-		if (play->commands[i].done_ns < next->done_ns)
-			next = &play->commands[i];
+	for (size_t i = 1; i < sim->depth; i++)
+		if (sim->commands[i].done_ns < next->done_ns)
+			next = &sim->commands[i];
 	return next;
 }
 
-static unsigned int count_ios(const char *policy, size_t depth, uint64_t second_takes_ns)
+static unsigned int count_ios(const char *policy, size_t depth, uint64_t path_service_ns)
 {
-	struct play play = { .policy = policy_find(policy),
-			     .takes_ns = { second_takes_ns, GOOD_NS },
+	struct sim sim = { .policy = policy_find(policy),
+			     .service_ns = { path_service_ns, GOOD_NS },
 			     .depth = depth };
 	unsigned int count = 0;
 	uint64_t now_ns = 0;
 
 	for (size_t i = 0; i < depth; i++)
-		send(&play, &play.commands[i], 0);
-	while (now_ns < LENGTH_NS) {
-		struct command *command = next_done(&play);
-		struct policy_nexus_load *load = &play.loads[command->path];
+		send(&sim, &sim.commands[i], 0);
+	while (now_ns < DURATION_NS) {
+		struct command *command = next_done(&sim);
+		struct policy_nexus_load *load = &sim.loads[command->path];
 
 		now_ns = command->done_ns;
 		load->inflight--;
-		load->answer_ns = play.takes_ns[command->path];
-		send(&play, command, now_ns);
+		load->latency_ns = sim.service_ns[command->path];
+		send(&sim, command, now_ns);
 		count++;
 	}
 	return count;
