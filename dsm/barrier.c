@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "pathd/dsm-quirks.h"
-#include "probe-judge.h"
+#include "probe-validate.h"
 
 #define COMMANDS_MAX 64        /* pathd's limit */
 #define READY_TIMEOUT_MS 30000 /* pathd's limit on retrying BUSY and "becoming ready" */

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "probe-judge.h"
+#include "probe-validate.h"
 #include "probe-steps.h"
 
 const struct dsm_probe_config dsm_probe_defaults = {

@@ -2,7 +2,7 @@
 /* Names of SCSI device types. */
 #include "base/array.h"
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 /* SPC-4, "PERIPHERAL DEVICE TYPE field". */
 const char *dsm_device_type_name(uint8_t device_type)

@@ -5,7 +5,7 @@
 
 #include "pathd/dsm-identity.h"
 #include "pathd/dsm-quirks.h"
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 #include "identity.h"
 

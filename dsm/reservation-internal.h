@@ -7,7 +7,7 @@
  * - vacant key: the cluster ID with node ID 0, which a departing holder leaves as a placeholder
  *   (reservation-handover.c).
  * - unconfirmed registration: one that this node has made, or may have made, and has not yet seen
- *   alongside an older one (reservation-doubt.c).
+ *   alongside an older one (reservation-unconfirmed.c).
  * - anchor port: a port of this node that was registered before all unconfirmed registrations.
  * - generation offset: see reservation_gen_offset().
  */
@@ -214,7 +214,7 @@ void reservation_send(struct dsm_reservation *pr, enum reservation_step step,
 /** Return the configured reservation type, or the best one that the LUN supports. */
 enum scsi_pr_type reservation_type(const struct dsm_reservation *pr);
 
-/* reservation-answer.c */
+/* reservation-response.c */
 void reservation_on_response(struct dsm_reservation *pr, const struct dsm_reservation_event *event);
 
 /* reservation-read.c */
@@ -344,7 +344,7 @@ static inline bool reservation_is_before(uint32_t generation, uint32_t other)
 	return generation - other > UINT32_MAX / 2;
 }
 
-/* reservation-doubt.c */
+/* reservation-unconfirmed.c */
 /**
  * Return the generation offset: PRGENERATION minus the number of registrations. A new registration
  * increments both, whereas a PREEMPT increments PRGENERATION and adds none. So if the offset is
@@ -409,7 +409,7 @@ void reservation_confirm_all(struct dsm_reservation *pr);
  */
 void reservation_confirm_completed(struct dsm_reservation *pr);
 
-/* reservation-twin.c */
+/* reservation-duplicate-id.c */
 /**
  * Check whether the existing registrations of our key now belong to another node. Returns true if a
  * command was sent (*@again is false) or the state must be evaluated again (*@again is true).
@@ -450,7 +450,7 @@ bool reservation_abandon_next(struct dsm_reservation *pr);
 /** If it is time to check for a new holder, invalidate the state and return true. */
 bool reservation_poll_holder(struct dsm_reservation *pr);
 
-/* reservation-order.c */
+/* reservation-request.c */
 void reservation_begin(struct dsm_reservation *pr, const struct dsm_reservation_request *order);
 /** Take the request's next step in a stable state. Returns true if the record changed. */
 bool reservation_request_next(struct dsm_reservation *pr);

@@ -5,7 +5,7 @@
 
 #include "pathd/scsi-vpd.h"
 
-#include "probe-judge.h"
+#include "probe-validate.h"
 
 #define SCAN_COMMANDS_MAX 16 /* pathd's limit */
 

@@ -15,7 +15,7 @@
 #include "state/inherit.h"
 #include "state/machine.h"
 #include "state/store.h"
-#include "state/wish.h"
+#include "state/config-objects.h"
 
 #define EARLY_DIR "/early"
 #define EARLY_DIR_SIZE (CONFIG_PATH_MAX + sizeof(EARLY_DIR))

@@ -27,7 +27,7 @@
 #include "options.h"
 #include "run-lock.h"
 #include "socket-groups.h"
-#include "stand.h"
+#include "realtime.h"
 #include "state/config.h"
 #include "state/corosync.h"
 #include "state/host-name.h"
@@ -35,7 +35,7 @@
 #include "state/secrets.h"
 #include "state/store.h"
 #include "state/system-maps.h"
-#include "state/wish.h"
+#include "state/config-objects.h"
 
 #define POOL_THREADS 3
 #define MMAP_THRESHOLD_BYTES (32 * 1024)

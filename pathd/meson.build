@@ -32,7 +32,7 @@ subdir('control')
 
 executable(
   'pathd',
-  files('early.c', 'main.c', 'options.c', 'run-lock.c', 'socket-groups.c', 'stand.c'),
+  files('early.c', 'main.c', 'options.c', 'run-lock.c', 'socket-groups.c', 'realtime.c'),
   include_directories : include_dir,
   dependencies : [manager_dep, control_dep, engine_dep, kernel_dep, state_dep, systemd_dep],
   install : true,

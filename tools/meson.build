@@ -25,7 +25,7 @@ import_lib = static_library(
     'import/maps.c',
     'import/multipath-conf.c',
     'import/node-options.c',
-    'import/node-ways.c',
+    'import/node-interfaces.c',
     'import/nodes.c',
     'import/plain-disks.c',
     'import/plan.c',
@@ -46,7 +46,7 @@ pathctl_lib = static_library(
   'pathctl',
   files(
     'pathctl/arguments.c',
-    'pathctl/ask.c',
+    'pathctl/daemon-call.c',
     'pathctl/bind.c',
     'pathctl/changeover.c',
     'pathctl/doctor-daemon.c',
@@ -94,11 +94,11 @@ pathctl_lib = static_library(
     'pathctl/target.c',
     'pathctl/text.c',
     'pathctl/tree.c',
-    'pathctl/unit.c',
+    'pathctl/lun.c',
     'pathctl/varlink-client.c',
     'pathctl/wait.c',
     'pathctl/what-if.c',
-    'pathctl/which.c',
+    'pathctl/session-selector.c',
   ),
   interface_text,
   include_directories : [include_dir, include_directories('pathctl')],
@@ -123,7 +123,7 @@ executable(
 # Programs that others call to reach persistent reservations.
 reservations_lib = static_library(
   'reservations',
-  files('reservations/ask-unit.c', 'reservations/client.c', 'reservations/plan.c'),
+  files('reservations/pr-in.c', 'reservations/client.c', 'reservations/plan.c'),
   include_directories : include_dir,
   dependencies : [pathctl_dep, dsm_dep],
 )
@@ -178,7 +178,7 @@ executable(
 iscsiadm_lib = static_library(
   'iscsiadm',
   files(
-    'iscsiadm/ask.c',
+    'iscsiadm/daemon-call.c',
     'iscsiadm/discovery-records.c',
     'iscsiadm/discovery.c',
     'iscsiadm/iface-records.c',

@@ -8,7 +8,7 @@
 
 #include "base/fault.h"
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 /**
  * One claim rule. An empty string matches everything. Vendor and product are case-insensitive

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 #include "pathd/dsm-verdict.h"
 
 enum dsm_path_state {

@@ -26,7 +26,7 @@
 
 #include "base/fault.h"
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 

@@ -22,7 +22,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 /* pathd's limit: enough to undo the failbacks of two other nodes, and more */
 #define DSM_SWITCH_TAKEOVERS_MAX 3

@@ -33,7 +33,7 @@ static inline uint16_t reservation_key_node(uint64_t key)
 }
 
 /*
- * A probe key is registered briefly to check that two paths reach the same LUN (dsm-mark.h). It has
+ * A probe key is registered briefly to check that two paths reach the same LUN (dsm-probe-key.h). It has
  * node ID 0, which no node uses. It blocks no node, and the reservation code does not treat it as a
  * foreign key.
  */

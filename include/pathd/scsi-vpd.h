@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 #define SCSI_INQUIRY_BYTES 96 /* allocation length for standard INQUIRY */
 

@@ -10,7 +10,7 @@
 
 #include "manager/manager.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "call.h"
 #include "server.h"
 

@@ -10,7 +10,7 @@
 #include "base/array.h"
 #include "pathd/cause.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "call.h"
 #include "interface.h"
 #include "server.h"

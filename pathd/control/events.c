@@ -10,7 +10,7 @@
 
 #include "manager/views.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "call.h"
 #include "events.h"
 #include "methods.h"

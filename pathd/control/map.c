@@ -8,8 +8,8 @@
 #include "manager/describe.h"
 #include "manager/views.h"
 
-#include "answer.h"
-#include "map-answer.h"
+#include "reply.h"
+#include "map-reply.h"
 #include "map-options.h"
 #include "methods.h"
 #include "paths.h"

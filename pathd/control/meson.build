@@ -26,7 +26,7 @@ control_lib = static_library(
   'control',
   files(
     'access.c',
-    'answer.c',
+    'reply.c',
     'binding.c',
     'call.c',
     'client.c',
@@ -50,7 +50,7 @@ control_lib = static_library(
     'stats.c',
     'status.c',
     'target.c',
-    'unit.c',
+    'lun.c',
   ),
   include_directories : [include_dir, include_directories('..', '.')],
   dependencies : [members_dep, systemd_dep, dsm_dep],

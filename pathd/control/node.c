@@ -10,7 +10,7 @@
 #include "manager/reservations.h"
 #include "state/secrets.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "login-options.h"
 #include "methods.h"
 

@@ -5,7 +5,7 @@
 
 #include "manager/views.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "map-options.h"
 #include "methods.h"
 #include "paths.h"

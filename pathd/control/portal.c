@@ -7,7 +7,7 @@
 #include "manager/manager.h"
 #include "manager/ping.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "login-options.h"
 #include "methods.h"
 

@@ -8,7 +8,7 @@
 
 #include "manager/scsi.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "methods.h"
 
 #define HEX "two hexadecimal digits for each byte"

@@ -13,9 +13,9 @@
 
 #include "log.h"
 #include "state/config.h"
-#include "state/turn.h"
+#include "state/time-slice.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "call.h"
 #include "control.h"
 #include "events.h"

@@ -2,7 +2,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "answer.h"
+#include "reply.h"
 #include "call.h"
 #include "interface.h"
 #include "server.h"

@@ -9,7 +9,7 @@
 #include "manager/describe.h"
 #include "manager/manager.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "login-options.h"
 #include "methods.h"
 

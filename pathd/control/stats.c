@@ -4,7 +4,7 @@
 #include "manager/describe.h"
 #include "manager/views.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "methods.h"
 
 static void on_stats(struct call *call)

@@ -13,7 +13,7 @@
 #include "manager/timer.h"
 #include "manager/views.h"
 
-#include "answer.h"
+#include "reply.h"
 #include "events.h"
 #include "methods.h"
 #include "server.h"

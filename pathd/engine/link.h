@@ -195,7 +195,7 @@ static inline struct link *link_of_load(const struct policy_nexus_load *load)
 	return container_of(load, struct link, load);
 }
 
-/* doubt.c */
+/* lun-revalidate.c */
 /** Start LUN revalidation: pause I/O to the whole target, whose LUN mapping may have changed. */
 void link_revalidate(struct worker *worker, struct link *origin);
 /** Start LUN revalidation if the events in @rule require it. */

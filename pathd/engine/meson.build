@@ -19,7 +19,7 @@ engine_lib = static_library(
     'choose.c',
     'coalesce.c',
     'command.c',
-    'doubt.c',
+    'lun-revalidate.c',
     'engine.c',
     'io-scsi.c',
     'io.c',

@@ -129,7 +129,7 @@ void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lu
 /**
  * disks_realloc_requests - make the kernel reallocate the block requests of the port's disks, so
  * that it does not reuse those that it rejects because the session has failed. This happens a few
- * seconds later. See scsi/renew.c.
+ * seconds later. See scsi/realloc-requests.c.
  */
 void disks_realloc_requests(struct disks *disks, const struct disk_port *port);
 /**

@@ -11,7 +11,7 @@
 
 #include "log.h"
 #include "manager/timer.h"
-#include "state/turn.h"
+#include "state/time-slice.h"
 
 void kernel_schedule_work(struct plane *plane)
 {

@@ -118,7 +118,7 @@ struct kernel_found {
 	struct disk_port port; /* SCSI */
 };
 
-/** New sessions that wait for the end of a login burst; see kernel-crowd.c. */
+/** New sessions that wait for the end of a login burst; see kernel-login-burst.c. */
 struct kernel_login_burst {
 	struct list sessions;
 	uint64_t end_ms; /* deadline for that wait */
@@ -195,7 +195,7 @@ void kernel_execute(struct plane *plane, struct plane_command *command);
 void kernel_commands_release(struct plane *plane, struct kernel_session *session);
 void kernel_complete_rejected(struct plane *plane);
 
-/* kernel-crowd.c */
+/* kernel-login-burst.c */
 /**
  * Called when a new kernel session's queue runs. Marks the session as up, either now or at the end
  * of the login burst.
@@ -203,7 +203,7 @@ void kernel_complete_rejected(struct plane *plane);
 void kernel_login_burst_add(struct plane *plane, struct kernel_session *session);
 int kernel_login_burst_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 
-/* kernel-doubt.c */
+/* kernel-revalidate.c */
 /**
  * Handles a unit attention that the kernel reported. Starts a revalidation if LUN numbers may now
  * refer to different logical units.
@@ -315,7 +315,7 @@ void kernel_maps_touch_lun(struct plane *plane, uint32_t session_id, uint64_t lu
 /** Returns whether a loaded table uses a disk of this port. */
 bool kernel_maps_use_port(struct plane *plane, const struct disk_port *port);
 
-/* kernel-others.c: foreign disks, which belong to a map's LUN but are not its paths */
+/* kernel-foreign-disks.c: foreign disks, which belong to a map's LUN but are not its paths */
 size_t kernel_foreign_disks_find(struct plane *plane, struct kernel_map *map,
 			  dev_t others[KERNEL_FOREIGN_DISKS_MAX]);
 /** Claims all current and future disks of a mapped LUN, so that it is not used directly. */

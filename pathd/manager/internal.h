@@ -31,7 +31,7 @@ void adoption_begin(struct manager *manager);
 void adoption_check(struct manager *manager);
 void adoption_free(struct manager *manager);
 
-/* neighbours.c */
+/* conflict-monitor.c */
 /**
  * Starts the periodic check for other programs that manage the same disks. Leaves *@out NULL if
  * there is no check function or the data plane does not support the check.

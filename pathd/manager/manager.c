@@ -15,7 +15,7 @@
 #include "sessions/isns-sockets.h"
 #include "sessions/sessions.h"
 #include "removed.h"
-#include "state/turn.h"
+#include "state/time-slice.h"
 #include "timer.h"
 
 /* ---- end of an event loop iteration ---- */

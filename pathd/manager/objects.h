@@ -43,7 +43,7 @@ struct adoption {
 	sd_event_source *timer; /* limits the wait */
 };
 
-/** New maps whose creation is delayed until their other paths arrive; see maps/gather.c. */
+/** New maps whose creation is delayed until their other paths arrive; see maps/map-settle.c. */
 struct gathering {
 	struct list maps;
 	unsigned int placed; /* manager->placed at the last timer run */
@@ -113,7 +113,7 @@ struct manager {
 	struct list dirty_maps;
 	struct list awaited_maps; /* maps whose devices may not exist yet */
 	/*
-	 * shortens extended timeouts after a quiet period (sessions/silence.c); created on first
+	 * shortens extended timeouts after a quiet period (sessions/adaptive-timeout.c); created on first
 	 * use
 	 */
 	sd_event_source *quiet_timer;
@@ -126,7 +126,7 @@ struct manager {
 	struct hash records_by_alias;
 	struct hash records_by_shown;
 	struct map_numbers map_numbers;
-	struct list known; /* maps that are created at boot; see maps/known.c */
+	struct list known; /* maps that are created at boot; see maps/boot-maps.c */
 	struct hash boot_maps_by_wwid;
 	struct known_writer *known_writer; /* NULL: the boot maps file is not being written */
 	struct list lun_records;

@@ -8,7 +8,7 @@
 #include "lun-form.h"
 
 #include "base/array.h"
-#include "left-out.h"
+#include "skipped-luns.h"
 #include "manager/scsi.h"
 #include "pathd/scsi-vpd.h"
 

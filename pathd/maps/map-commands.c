@@ -9,7 +9,7 @@
 #include "manager/removed.h"
 #include "maps.h"
 #include "port-switch.h"
-#include "units.h"
+#include "luns.h"
 
 #define OLD_NAME_SIZE (PLANE_NAME_MAX + 1 + STORE_WWID_SIZE)
 

@@ -7,7 +7,7 @@
 #include "base/cleanup.h"
 #include "maps.h"
 #include "pathd/state/system-maps.h"
-#include "pathd/state/wish.h"
+#include "pathd/state/config-objects.h"
 
 struct map_record *map_record_find(struct manager *manager, const char *wwid)
 {

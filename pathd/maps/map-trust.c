@@ -7,7 +7,7 @@
  *
  * A known target may use a weaker method than before if no other path of the map uses a stronger
  * one: only an administrator can have made that change. With join = proven, a new target must also
- * pass the verification in map-mark.c.
+ * pass the verification in map-verify-lun.c.
  */
 #include <errno.h>
 #include <string.h>

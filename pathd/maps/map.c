@@ -13,7 +13,7 @@
 #include "maps.h"
 #include "pathd/dsm-group.h"
 #include "pathd/log.h"
-#include "pathd/state/wish.h"
+#include "pathd/state/config-objects.h"
 #include "manager/timer.h"
 #include "port-switch.h"
 

@@ -7,7 +7,7 @@
 
 #include "manager/internal.h"
 
-/* absent.c */
+/* missing-sessions.c */
 /** Updates the list of missing sessions. Call when the state of @nexus has changed. */
 void nexus_update_missing(struct nexus *nexus);
 /** Removes @nexus from the list of missing sessions. */
@@ -31,7 +31,7 @@ void map_fill_loss(const struct map *map, struct manager_loss *loss);
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
 			  struct manager_loss *loss);
 
-/* gather.c */
+/* map-settle.c */
 /** Starts delaying new maps, because more paths are about to be probed. */
 void map_settle_begin(struct manager *manager);
 /**
@@ -66,7 +66,7 @@ void no_path_restart_timeout(struct map *map);
  */
 void no_path_set_preexisting(struct manager *manager, const struct map_record *record);
 
-/* unit-record.c */
+/* lun-record.c */
 int lun_records_load(struct manager *manager, const struct store_image *image, struct fault *fault);
 void lun_records_free(struct manager *manager);
 /** Returns the record of a LUN, or NULL if it has been neither attached nor detached. */
@@ -109,7 +109,7 @@ void lun_records_delete_transient(const struct nexus *nexus);
 /** Sets whether only attached LUNs get paths. LUNs that already have a path count as attached. */
 void nexus_set_manual_scan(struct nexus *nexus, bool manual_scan);
 
-/* unit-attach.c, unit-detach.c */
+/* lun-attach.c, lun-detach.c */
 void lun_attaches_free(struct manager *manager);
 void lun_detaches_free(struct manager *manager);
 /**
@@ -118,7 +118,7 @@ void lun_detaches_free(struct manager *manager);
  */
 bool lun_detach_blocks_map(const struct path *path);
 
-/* unit-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
+/* lun-disks.c: reacts when other programs add or delete SCSI disks of the kernel's sessions */
 /**
  * In manual scan mode, treats a new disk as an attach of its LUN, and a deleted disk as a detach.
  */
@@ -153,7 +153,7 @@ void luns_delete_leftover(struct nexus *nexus);
 /** Deletes a disk that was created only for a pass-through query. @lun: NULL for all LUNs */
 void luns_delete_queried(struct nexus *nexus, const uint64_t *lun);
 
-/* ended-units.c */
+/* removed-luns.c */
 /**
  * Schedules the deletion of a LUN's device in the data plane. Its path must have been freed.
  * @replaced: a different logical unit now has this LUN, and is probed afterwards
@@ -209,7 +209,7 @@ void nexus_set_state(struct nexus *nexus, enum manager_session_state state, cons
  */
 void nexus_settle(struct nexus *nexus);
 
-/* doubt.c */
+/* lun-revalidate.c */
 /**
  * Starts revalidating the LUNs of the session's target. Call when the data plane reports a LUN
  * change.
@@ -417,7 +417,7 @@ void nexus_place_skipped(struct nexus *nexus);
 /** Allows renumbering again for maps whose duplicate LUNs are gone. Call when all LUNs are probed. */
 void nexus_clear_duplicates(struct nexus *nexus);
 
-/* map-mark.c */
+/* map-verify-lun.c */
 /**
  * Starts verifying with a probe key that @path, which reports the map's WWID on a new target or LUN
  * number, reaches the same logical unit. The path is placed again when the result is known.
@@ -493,7 +493,7 @@ void refusal_rename(struct refusal *refusal, const char *noun, const char *name)
 /** Removes the entry from the status and frees it. Does nothing if *@refusal is NULL. */
 void refusal_clear(struct refusal **refusal);
 
-/* map-complaints.c */
+/* map-alerts.c */
 /** Raises an alert if @rule, which a command to the map's LUN has matched, indicates one. */
 void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule);
 /** Updates the status entries of the map's alerts after a rename. */
@@ -586,7 +586,7 @@ const struct map *map_without_device(struct manager *manager,
  */
 bool map_devices_poll_later(struct manager *manager);
 
-/* known.c: maps that are created early at boot */
+/* boot-maps.c: maps that are created early at boot */
 /** Reads the list of boot maps, and has the data plane claim their disks. Blocks. */
 int boot_maps_load(struct manager *manager, struct fault *fault);
 void boot_maps_free(struct manager *manager);
@@ -608,7 +608,7 @@ bool boot_maps_should_defer(const struct path *path);
 bool map_is_removed(const struct map *map);
 bool map_has_no_path(const struct map *map);
 
-/* map-wish.c */
+/* map-config.c */
 /** Links all records to their sections in a newly loaded configuration. */
 void map_records_link_config(struct manager *manager);
 /** Links a record to its section in the current configuration. */

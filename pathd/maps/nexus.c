@@ -3,7 +3,7 @@
  * The code that iSCSI sessions share with the ports of other transports: session IDs, state, LUN
  * scans, and bringing paths up and down.
  */
-#include "left-out.h"
+#include "skipped-luns.h"
 
 #include <errno.h>
 #include <string.h>

@@ -10,12 +10,12 @@
 #include "manager/command.h"
 #include "manager/reservations.h"
 #include "manager/views.h"
-#include "map-silence.h"
+#include "adaptive-timeout.h"
 #include "pathd/dsm-path.h"
 #include "pathd/state/config.h"
 #include "pathd/state/hash.h"
 #include "pathd/state/store.h"
-#include "unit-index.h"
+#include "lun-index.h"
 
 struct logout_wait;
 struct map;
@@ -43,7 +43,7 @@ enum nexus_kind {
 
 /** LUNs that the target of a nexus reports, but that have no path. */
 struct left_out {
-	struct list units;   /* LUNs that are not usable disks; see left-out.c */
+	struct list units;   /* LUNs that are not usable disks; see skipped-luns.c */
 	unsigned int looks;  /* INQUIRY commands outstanding to those LUNs */
 	uint32_t unwanted;   /* LUNs that are not attached, or were detached */
 	uint32_t beyond;     /* LUNs beyond the limit for one session */
@@ -196,7 +196,7 @@ struct path {
 	bool released;    /* iSCSI only: not claimed, so its disk was released to the host */
 	bool left_alone;  /* pathd does not use it, and sends it no path checks */
 	struct lun_index_keys *waiting; /* in manager->waiting_by_lun: for a second path, or its map */
-	struct mark *mark; /* running or failed verification, see map-mark.c; or NULL */
+	struct mark *mark; /* running or failed verification, see map-verify-lun.c; or NULL */
 	uint32_t group;   /* from plan(), or POLICY_GROUP_NONE */
 	uint32_t failures;
 	struct latency check_latency; /* of the TEST UNIT READY commands of its checks */
@@ -276,7 +276,7 @@ struct map {
 	struct list dirty; /* in manager->dirty_maps, or unlinked */
 	struct list gathered; /* in manager->gathering.maps, or unlinked */
 	struct list awaited; /* in manager->awaited_maps until it can be opened, or unlinked */
-	bool late;     /* the wait for more paths has timed out; see gather.c */
+	bool late;     /* the wait for more paths has timed out; see map-settle.c */
 	bool served;   /* a table with a usable path has been published */
 	struct manager *manager;
 	uint32_t id;
@@ -301,7 +301,7 @@ struct map {
 	size_t path_count;
 	size_t in_service; /* paths for which dsm_path_in_service() is true */
 	size_t mismatched; /* paths in service that handle no I/O; see map-attributes.c */
-	size_t absent_count; /* expected paths that it lacks; see absent.c */
+	size_t absent_count; /* expected paths that it lacks; see missing-sessions.c */
 	struct map_table *published; /* NULL: the map does not exist in the data plane */
 	const struct policy_ops *policy;
 	enum manager_policy_source policy_source;

@@ -2,7 +2,7 @@
 /*
  * Applies a target's LUN list: creates paths for new LUNs, and removes the paths of vanished LUNs.
  */
-#include "left-out.h"
+#include "skipped-luns.h"
 #include "lun-form.h"
 #include "pathd/log.h"
 

@@ -37,7 +37,7 @@ void port_switch_free(struct map *map);
 /** Fills @paths with the map's paths that are in a port group, and returns their number. */
 size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POLICY_PATHS_MAX]);
 
-/* port-switch-tell.c */
+/* port-switch-report.c */
 /**
  * Emits events, updates the status and completes a pending command. @todo: actions of the last step
  */

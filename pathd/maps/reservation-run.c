@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Runs a reservation request on one map, or on all maps that use reservations. All maps start
- * concurrently, but a fence preempts the key on one LUN after another; see dsm-race.h.
+ * concurrently, but a fence preempts the key on one LUN after another; see dsm-fence-order.h.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 
 #include "pathd/cause.h"
-#include "pathd/dsm-race.h"
+#include "pathd/dsm-fence-order.h"
 
 #include "reservation.h"
 #include "manager/timer.h"

@@ -7,7 +7,7 @@
  * - reservation-choose.c: selects the maps that a request applies to
  * - reservation-run.c: runs a request on several maps
  * - reservation-fences.c: stores fences
- * - reservation-outcast.c: detects fences that other nodes have left pending
+ * - reservation-fenced-peers.c: detects fences that other nodes have left pending
  * - reservation-scsi2.c: translates SCSI-2 commands to requests
  * - reservation-view.c: reports the state
  */
@@ -138,7 +138,7 @@ void reservation_cancel_fences(struct reservation *reservation, const char *who)
 void reservation_note_fenced(struct reservation *reservation, const char *by);
 void reservation_note_joined(struct reservation *reservation);
 
-/* reservation-outcast.c */
+/* reservation-fenced-peers.c */
 /**
  * Returns the key of a node that may have been fenced while this LUN was missing. Returns 0 if
  * there is none, or if the LUN has been used since it reappeared.

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "left-out.h"
+#include "skipped-luns.h"
 #include "pathd/dsm-probe.h"
 #include "pathd/scsi-reserve.h"
 #include "pathd/scsi-vpd.h"

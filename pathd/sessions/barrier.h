@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Runs a write drain (see proof.h) on a temporary connection that the manager owns, without the
+ * Runs a write drain (see write-drain.h) on a temporary connection that the manager owns, without the
  * data plane.
  *
  * The caller has logged in with the ISID of a failed session. This module sends each LUN a barrier,

@@ -12,7 +12,7 @@
 #include "base/cleanup.h"
 #include "charon.h"
 #include "ipsec.h"
-#include "login-ways.h"
+#include "login-interfaces.h"
 #include "pathd/state/interface.h"
 #include "pathd/state/pool.h"
 #include "sessions.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Non-blocking iSNS connections in the main event loop: queries to a server (isns-run.c), and state
- * change notifications (SCN) from it (isns-ear.c).
+ * change notifications (SCN) from it (isns-scn-listener.c).
  */
 #pragma once
 

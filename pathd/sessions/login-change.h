@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Shared by login-command.c, which executes a login command, and login-wants.c, which determines
+ * Shared by login-command.c, which executes a login command, and login-plan.c, which determines
  * the sessions that the command affects.
  */
 #pragma once
 
-#include "login-ways.h"
+#include "login-interfaces.h"
 
 /** A session that a login command creates, or whose record it updates. */
 struct wanted_session {

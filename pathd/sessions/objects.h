@@ -5,7 +5,7 @@
 #include "discovery.h"
 #include "login-driver.h"
 #include "maps/objects.h"
-#include "pace.h"
+#include "reconnect-backoff.h"
 
 struct isns_server;
 struct write_drain;
@@ -84,7 +84,7 @@ struct session_identity {
 	struct iscsi_isid isid;
 	bool isid_stored;      /* the ISID is in the state database and may be used */
 	bool isid_pending;     /* the ISID is being written */
-	bool open;             /* an open-nexus record exists (see proof-recall.c) */
+	bool open;             /* an open-nexus record exists (see crash-recovery.c) */
 	uint32_t open_group;   /* portal group in that record */
 	const char *initiator_name; /* interned by node_intern_name() */
 	struct iscsi_address address; /* the configured portal, with its group tag */
@@ -133,7 +133,7 @@ struct session_previous {
 	const struct store_options *options; /* previous credentials; shared; NULL: none */
 	uint64_t login_id; /* ID of their record in the state database */
 	const char *name;  /* previous initiator name; NULL: none */
-	/* mask of the previous settings that the current or next login uses; see former.c */
+	/* mask of the previous settings that the current or next login uses; see previous-credentials.c */
 	unsigned int way;
 	bool told;         /* the fallback to the previous settings was reported */
 };

@@ -11,7 +11,7 @@
 #include "base/cleanup.h"
 #include "pathd/log.h"
 #include "manager/removed.h"
-#include "login-ways.h"
+#include "login-interfaces.h"
 #include "sessions.h"
 
 struct login_record *login_record_at(const struct target *target, uint16_t slot)

@@ -32,7 +32,7 @@ static void inherit(const struct target *target, const struct iscsi_address *add
 /*
  * Mutual CHAP without a target secret relies on the node's default secret. If that was removed
  * while the login had no session, the login becomes one-way CHAP. An existing session keeps the old
- * secret; see former.c.
+ * secret; see previous-credentials.c.
  */
 void options_for_session(const struct target *target, const struct iscsi_address *address,
 			 const struct store_options *from, struct store_options *to)

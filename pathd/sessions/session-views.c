@@ -8,7 +8,7 @@
 
 #include "json-members.h"
 #include "manager/describe.h"
-#include "maps/left-out.h"
+#include "maps/skipped-luns.h"
 #include "sessions.h"
 
 #define SHOWN_ISID_SIZE 16

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Internal interface of pathd/sessions: discovery portals, targets, logins, and the write drain
- * (see proof.h) after a session fails. Declarations are grouped by source file. Everything runs in
+ * (see write-drain.h) after a session fails. Declarations are grouped by source file. Everything runs in
  * the main event loop thread.
  */
 #pragma once
@@ -204,10 +204,10 @@ bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
 /* ping.c */
 void pings_free(struct manager *manager);
 
-/* question.c */
+/* discovery-oneshot.c */
 void discovery_oneshots_free(struct manager *manager);
 
-/* portal-answer.c */
+/* portal-response.c */
 /** Starts applying a discovery result. Consumes @found even on failure. Returns 0 or -ENOMEM. */
 int portal_result_begin(struct portal *portal, struct iscsi_discovery *found);
 /** Applies one batch of the pending discovery results. Returns false if there was nothing to do. */
@@ -315,7 +315,7 @@ void session_cancel_removal(struct session *session);
 /** Called when all LUNs of the session have been scanned. Completes the waiting login commands. */
 void session_on_settled(struct session *session);
 
-/* login-wants.c */
+/* login-plan.c */
 /**
  * Returns true if @slot is used by a session, or by one that is created once its record is stored.
  */
@@ -370,7 +370,7 @@ void session_fill_config(struct session *session, struct plane_session_names *na
 bool session_kept_by_plane(const struct session *session);
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
-/* silence.c: adaptive path-timeout for targets that stop responding while their disk is slow */
+/* adaptive-timeout.c: adaptive path-timeout for targets that stop responding while their disk is slow */
 /** Called when the session has failed because path-timeout expired. */
 void adaptive_timeout_on_expiry(struct session *session);
 /**
@@ -381,7 +381,7 @@ void adaptive_timeout_on_drained(const struct session *session, struct map *map)
 /** Returns the effective path-timeout of the session. @timers holds the configured values. */
 uint32_t adaptive_timeout_ms(const struct session *session, const struct plane_session_timers *timers);
 
-/* proof.c */
+/* write-drain.c */
 /** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
 void write_drain_begin(struct session *session, uint32_t nexus);
 /**
@@ -410,7 +410,7 @@ void write_drains_free(struct manager *manager);
 /** Blocks the maps that may have queued writes of a session that was down when it was adopted. */
 void drain_on_adoption(struct session *session);
 
-/* proof-recall.c */
+/* crash-recovery.c */
 /**
  * Returns true if the session's writes can be executed after this daemon has exited. Such a session
  * needs an open-nexus record in the state database before it logs in.
@@ -455,7 +455,7 @@ void crash_recovery_on_settled(struct session *session);
  */
 bool write_drains_reconcile_next(struct manager *manager);
 
-/* proof-elsewhere.c */
+/* write-drain-other-portal.c */
 /**
  * Starts the drain through other portals of the same group, or through other interfaces.
  *
@@ -512,7 +512,7 @@ void login_store(const struct session *session);
 /** Creates and connects a session for each stored login that has no adopted session. */
 int logins_start(struct manager *manager, const struct store_image *image, struct fault *fault);
 
-/* former.c */
+/* previous-credentials.c */
 /** Saves the credentials in @options as a fallback, after the session was given new ones. */
 void previous_credentials_save(struct session *session, const struct store_options *options);
 /**
@@ -558,7 +558,7 @@ enum store_auth previous_credentials_auth(const struct session *session);
  */
 void previous_credentials_apply(const struct session *session, struct store_options *options);
 
-/* wishes.c */
+/* config-reconcile.c */
 /**
  * At startup, adds the portals and logins that configuration files declare. Only a reload removes
  * undeclared ones.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Sends the barrier of a write drain (see proof.h) to one LUN, on the reinstated session itself. */
-#include "proof.h"
+/* Sends the barrier of a write drain (see write-drain.h) to one LUN, on the reinstated session itself. */
+#include "write-drain.h"
 
 #include "base/cleanup.h"
 #include "pathd/log.h"

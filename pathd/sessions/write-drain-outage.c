@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The write drain (proof.c) while a map has no usable path.
+ * The write drain (write-drain.c) while a map has no usable path.
  *
  * reinstate-timeout trades safety for availability. Without a path there is nothing to gain, so the
  * timeout is paused, and the drain continues when a path returns.
@@ -15,7 +15,7 @@
 #include "manager/timer.h"
 #include "maps/port-switch.h"
 
-#include "proof.h"
+#include "write-drain.h"
 
 _Static_assert(STORE_WWID_SIZE >= PLANE_NAME_MAX, "lun_map() writes to write_drain_lun.wwid");
 

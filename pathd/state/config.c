@@ -17,7 +17,7 @@
 #include "base/fault.h"
 #include "base/utf8.h"
 #include "option.h"
-#include "wish.h"
+#include "config-objects.h"
 
 #define DEVICES_MAX 256
 #define SECTION_MAX 48 /* inih's limit on a section name, including the NUL */
@@ -39,7 +39,7 @@ struct parser {
 	const char *name; /* file name for error messages */
 	const char *text; /* unparsed rest of the file */
 	unsigned int line;
-	bool in_object; /* in a section that declares an object; see wish.h */
+	bool in_object; /* in a section that declares an object; see config-objects.h */
 	struct fault *fault; /* code < 0 stops parsing; only the first error is reported */
 };
 

@@ -260,7 +260,7 @@ struct config {
 	struct config_nbd nbd;
 	struct config_device *devices; /* in file order; the last match wins */
 	size_t device_count;
-	struct config_objects *config_objects; /* declared objects, see wish.h; NULL: none */
+	struct config_objects *config_objects; /* declared objects, see config-objects.h; NULL: none */
 	/* The source files, pathd.conf first. Freed by config_backup_files(). */
 	struct config_file *files;
 	size_t file_count;

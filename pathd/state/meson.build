@@ -2,7 +2,7 @@
 # Configuration, state database, secrets, and the pool of threads that may block on them.
 turn_lib = static_library(
   'turn',
-  files('turn.c'),
+  files('time-slice.c'),
   include_directories : include_dir,
   dependencies : systemd_dep,
   gnu_symbol_visibility : 'hidden',
@@ -48,7 +48,7 @@ state_lib = static_library(
     'store-table.c',
     'store.c',
     'system-maps.c',
-    'wish.c',
+    'config-objects.c',
     'xfrm.c',
   ),
   include_directories : include_dir,

@@ -14,7 +14,7 @@
 #include "base/cleanup.h"
 #include "base/fault.h"
 
-#include "turn.h"
+#include "time-slice.h"
 
 #define THREADS_MAX 16
 #define POOL_QUEUES (POOL_QUEUE_STORE + 1)

@@ -18,7 +18,7 @@
 #include "import.h"
 #include "machine.h"
 #include "node-options.h"
-#include "node-ways.h"
+#include "node-interfaces.h"
 #include "plan.h"
 #include "record.h"
 #include "running.h"

@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 
 #include "machine.h"
-#include "node-ways.h"
+#include "node-interfaces.h"
 #include "plan.h"
 #include "record.h"
 

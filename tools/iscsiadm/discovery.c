@@ -10,7 +10,7 @@
 
 #include "base/cleanup.h"
 
-#include "ask.h"
+#include "daemon-call.h"
 #include "discovery.h"
 #include "iface.h"
 #include "json.h"

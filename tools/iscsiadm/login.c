@@ -11,7 +11,7 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "ask.h"
+#include "daemon-call.h"
 #include "iface.h"
 #include "json.h"
 #include "login-auth.h"

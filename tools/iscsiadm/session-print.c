@@ -8,7 +8,7 @@
 
 #include "base/array.h"
 
-#include "ask.h"
+#include "daemon-call.h"
 #include "iface.h"
 #include "json.h"
 #include "session.h"

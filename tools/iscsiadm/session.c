@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 
-#include "ask.h"
+#include "daemon-call.h"
 #include "json.h"
 #include "session.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/cleanup.h"
 
-#include "ask-unit.h"
+#include "pr-in.h"
 #include "client.h"
 #include "options.h"
 #include "persist.h"

@@ -6,7 +6,7 @@
 #include "context.h"
 #include "json.h"
 #include "login-options.h"
-#include "which.h"
+#include "session-selector.h"
 
 /* Adds all values of a repeatable option to @parameters as an array. */
 static void add_option_values(struct json_object *parameters, const char *member,

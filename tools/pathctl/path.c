@@ -6,7 +6,7 @@
 #include "list.h"
 #include "path-table.h"
 #include "table.h"
-#include "which.h"
+#include "session-selector.h"
 
 static const struct table path_table = {
 	.list = "paths",

@@ -16,7 +16,7 @@
 #include "json.h"
 #include "login-options.h"
 #include "text.h"
-#include "which.h"
+#include "session-selector.h"
 
 #define DATA_MAX 16384
 #define ATTENTIONS_MAX 8 /* our own limit on the unit attentions pending for a new session */

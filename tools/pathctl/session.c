@@ -11,7 +11,7 @@
 #include "table.h"
 #include "text.h"
 #include "tree.h"
-#include "which.h"
+#include "session-selector.h"
 
 /* Replaces underscores with spaces, so that logging_out is shown as "logging out". */
 static void format_state(struct cell *cell)

@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/cleanup.h"
 
-#include "ask-unit.h"
+#include "pr-in.h"
 #include "client.h"
 #include "request.h"
 

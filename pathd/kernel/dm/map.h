@@ -14,7 +14,7 @@
 #include "kernel/maps.h"
 
 #include "job.h"
-#include "lane.h"
+#include "message-thread.h"
 #include "no-path.h"
 
 #define DM_MAPS_BUCKETS 1024
@@ -187,7 +187,7 @@ void dm_map_free(struct dm_map *map);
 /** Return the WWID that follows "mpath-" or "pathd-" in @uuid, or NULL if it has neither prefix. */
 const char *dm_uuid_wwid(const char *uuid);
 
-/* wish.c */
+/* desired-table.c */
 /**
  * Copy @config into the desired state of the map.
  * @changed: set if the devices or other settings changed in a way that may need a table load
@@ -231,7 +231,7 @@ void dm_map_start_apply(struct dm_map *map);
 void dm_map_start_status(struct dm_map *map);
 void dm_map_start_removal(struct dm_map *map);
 
-/* news.c */
+/* callbacks.c */
 int callbacks_open(struct dm_maps *maps, struct fault *fault);
 /** Schedule the map's pending callbacks for the next event loop iteration. */
 void callbacks_schedule(struct dm_map *map);

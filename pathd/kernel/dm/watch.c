@@ -15,7 +15,7 @@
 
 #include "base/cleanup.h"
 #include "manager/timer.h"
-#include "state/turn.h"
+#include "state/time-slice.h"
 
 #define LIST_INTERVAL_MS 100 /* minimum time between lists; urgent changes have a uevent */
 #define UEVENT_GROUP_KERNEL 1

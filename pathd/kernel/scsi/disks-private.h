@@ -3,18 +3,18 @@
  * Internals of the SCSI disk module. Everything runs in the loop thread, except run() of the jobs.
  *
  * - listen.c receives device events from the kernel and from udev.
- * - units.c maintains the device table and notifies the owner.
+ * - sdevs.c maintains the device table and notifies the owner.
  * - calls.c accepts and completes SCSI commands.
  * - channel.c sends them through sg; sg-send.c is its blocking part.
- * - trial.c sends test reads through the block device.
+ * - test-read.c sends test reads through the block device.
  * - reset.c resets logical units.
  * - scan.c creates devices by scanning.
  * - states.c polls device states.
  * - actions.c writes to sysfs.
- * - renew.c makes the kernel reallocate the requests of a disk.
+ * - realloc-requests.c makes the kernel reallocate the requests of a disk.
  * - claims.c maintains the claim marker files for udev.
- * - held.c detects exclusive users of a disk.
- * - same-unit.c finds the disks that belong to the same LUN.
+ * - exclusive-open.c detects exclusive users of a disk.
+ * - same-lun.c finds the disks that belong to the same LUN.
  * - targets.c describes the target ports of other transports than iSCSI.
  */
 #pragma once
@@ -23,7 +23,7 @@
 
 #include "state/hash.h"
 
-#include "crew.h"
+#include "worker-pool.h"
 #include "sg-command.h"
 #include "sysfs.h"
 #include "table.h"
@@ -65,13 +65,13 @@ struct disks {
 	sd_event_source *poll_timer;  /* polls device states */
 	sd_event_source *claim; /* writes the pending claim markers */
 	uint64_t claim_deadline_ms;   /* deadline for ->claim */
-	struct hash wwid_index;           /* all disks by WWID; see same-unit.c */
+	struct hash wwid_index;           /* all disks by WWID; see same-lun.c */
 	struct hash wwids_by_device; /* the same entries by device number */
 	unsigned int poll_count;
 	bool host_gone; /* stale ports and claim markers must be removed */
 };
 
-/* ---- units.c ---- */
+/* ---- sdevs.c ---- */
 
 /** Update the table from the sysfs state of one device. With @udev_done, do not wait for udev. */
 void sdev_apply(struct disks *disks, const struct sysfs_device *found, bool udev_done);
@@ -144,7 +144,7 @@ void channel_abandon(struct disk_call *call);
 void channel_detach(struct sg_channel *channel);
 void channels_close(struct disks *disks);
 
-/* ---- held.c ---- */
+/* ---- exclusive-open.c ---- */
 
 /**
  * Return true if the disk is mounted, held by device-mapper or otherwise opened exclusively. May
@@ -154,7 +154,7 @@ bool exclusive_open_is_busy(const struct disk_address *address);
 /** Start exclusive_open_is_busy() in a worker thread, unless it is running. The result goes to unit->held. */
 void held_probe(struct disks *disks, struct sdev *sdev);
 
-/* ---- trial.c ---- */
+/* ---- test-read.c ---- */
 
 int test_reads_open(struct disks *disks, struct fault *fault);
 /** Clean up without waiting for hung reads. */
@@ -189,7 +189,7 @@ void scans_close(struct disks *disks);
 /** Apply the port's timeout settings to a new disk. */
 void actions_on_new(struct disks *disks, struct sdev *sdev);
 
-/* ---- renew.c ---- */
+/* ---- realloc-requests.c ---- */
 
 int realloc_requests_open(struct disks *disks, struct fault *fault);
 /** Drop the reallocations that have not started. The next daemon repeats them. */
@@ -218,7 +218,7 @@ void claims_close(struct disks *disks);
 /** Remove the markers of a removed device, because another device may reuse its address. */
 void claims_sdev_removed(const struct disks *disks, const struct sdev *sdev);
 
-/* ---- same-unit.c ---- */
+/* ---- same-lun.c ---- */
 
 /**
  * Index a disk by its WWID. It may belong to any port, including one that pathd does not manage.

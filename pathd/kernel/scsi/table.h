@@ -8,7 +8,7 @@
 #include "base/list.h"
 
 #include "address.h"
-#include "crew.h"
+#include "worker-pool.h"
 #include "usage.h"
 
 struct disks;
@@ -52,12 +52,12 @@ struct sdev {
 	unsigned int sg_minor;
 	bool ending;   /* its deletion was requested */
 	bool test_read_busy;  /* a test read is in flight on its block device */
-	bool renewing; /* its requests are being reallocated; see renew.c */
+	bool renewing; /* its requests are being reallocated; see realloc-requests.c */
 	bool realloc_again; /* they must be reallocated once more afterwards */
 	bool temp_scheduler;     /* it had no I/O scheduler; pathd set one while it is in a map */
 	uint32_t declined_report; /* ID of the last REPORT LUNS that it rejected as an invalid LUN */
 	bool claim_pending; /* its claim marker is not written yet; see claims.c */
-	bool opening;  /* an O_EXCL open is in flight; see held.c */
+	bool opening;  /* an O_EXCL open is in flight; see exclusive-open.c */
 	bool held;     /* the last such open found an exclusive user */
 	uint64_t held_ms; /* when that open was requested; 0 if never */
 	struct disk_usage usage;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Requests that the kernel refused when a session was lost are not used again: they would keep their age,
-# and a lost write that seems to be old is not held (pathd/kernel/scsi/renew.c).
+# and a lost write that seems to be old is not held (pathd/kernel/scsi/realloc-requests.c).
 . "$(dirname "$0")/../lib.sh" "$@"
 
 network 2

@@ -12,7 +12,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 #include "captured.h"
 

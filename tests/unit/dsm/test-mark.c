@@ -11,7 +11,7 @@
 
 #include "base/array.h"
 
-#include "pathd/dsm-mark.h"
+#include "pathd/dsm-probe-key.h"
 #include "pathd/reservation-key.h"
 #include "sim-unit.h"
 

@@ -11,7 +11,7 @@
 #include "base/array.h"
 #include "pathd/dsm-identity.h"
 #include "pathd/dsm-quirks.h"
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 #define T10(text) "\x02\x01\x00" text
 #define NAA(bytes) "\x01\x03\x00\x10" bytes

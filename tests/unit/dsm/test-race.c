@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
-#include "pathd/dsm-race.h"
+#include "pathd/dsm-fence-order.h"
 
 #include "scenario.h"
 

@@ -118,7 +118,7 @@ test(
   'stand',
   executable(
     'test-stand',
-    files('../../../pathd/log.c', '../../../pathd/stand.c', 'test-stand.c'),
+    files('../../../pathd/log.c', '../../../pathd/realtime.c', 'test-stand.c'),
     include_directories : [include_dir, include_directories('../../../pathd')],
     dependencies : [turn_dep, threads_dep, cmocka_dep],
   ),

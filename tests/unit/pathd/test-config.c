@@ -16,7 +16,7 @@
 #include "base/fault.h"
 #include "state/config.h"
 #include "state/store.h"
-#include "state/wish.h"
+#include "state/config-objects.h"
 
 struct row {
 	const char *name;

@@ -22,7 +22,7 @@
 #include "control/control.h"
 #include "control/server.h"
 #include "state/config.h"
-#include "state/turn.h"
+#include "state/time-slice.h"
 
 #include "control-fixture.h"
 #include "interface.h"

@@ -14,7 +14,7 @@
 
 #include "base/array.h"
 #include "base/fault.h"
-#include "kernel/scsi/crew.h"
+#include "kernel/scsi/worker-pool.h"
 
 #define TIMEOUT_US 20000000
 

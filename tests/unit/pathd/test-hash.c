@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "pathd/maps/unit-index.h"
+#include "pathd/maps/lun-index.h"
 #include "pathd/state/hash.h"
 
 #define OBJECTS 5000

@@ -12,7 +12,7 @@
 
 #include "base/array.h"
 #include "manager-rig-checks.h"
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 #include "pathd/state/pool.h"

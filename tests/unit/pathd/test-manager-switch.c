@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "manager-rig-storages.h"
-#include "pathd/dsm-unit.h"
+#include "pathd/dsm-lun.h"
 
 #define LAST 4 /* session id and port group number */
 

@@ -16,7 +16,7 @@
 #include "base/array.h"
 #include "manager-rig-checks.h"
 #include "pathd/state/secrets.h"
-#include "pathd/state/wish.h"
+#include "pathd/state/config-objects.h"
 
 /* Load @text as the new configuration. */
 static void load_config(struct rig *rig, const char *text)

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "pathd/maps/map-silence.h"
+#include "pathd/maps/adaptive-timeout.h"
 
 /** One event for the adaptive path timeout of a map, @after_ms after the previous event. */
 struct step {

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "pathd/sessions/pace.h"
+#include "pathd/sessions/reconnect-backoff.h"
 
 #define LIMITS .pause_min_ms = 50, .pause_max_ms = 5000
 #define KNOWN LIMITS, .login_ms = 10

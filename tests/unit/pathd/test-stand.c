@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "stand.h"
-#include "state/turn.h"
+#include "realtime.h"
+#include "state/time-slice.h"
 
 #define SPIN_MS 5000 /* upper limit for the busy loop */
 

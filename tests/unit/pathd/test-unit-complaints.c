@@ -8,7 +8,7 @@
 
 #include "base/array.h"
 #include "pathd/dsm-verdict.h"
-#include "pathd/maps/unit-complaints.h"
+#include "pathd/maps/lun-alerts.h"
 #include "pathd/scsi-cdb.h"
 
 #define DAY_MS 86400000

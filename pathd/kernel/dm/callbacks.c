@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Deliver the callbacks of struct dm_maps_events to the owner. They run from their own event
+ * source, never from inside a call into this module.
+ */
+#include "map.h"
+
+#include "base/cleanup.h"
+#include "state/time-slice.h"
+
+void callbacks_schedule(struct dm_map *map)
+{
+	/* The owner does not know a map until it has published it. */
+	if (!map->desired.name && !map->callbacks.removed)
+		return;
+	list_remove(&map->callbacks.node);
+	list_append(&map->maps->callbacks, &map->callbacks.node);
+	sd_event_source_set_enabled(map->maps->tell, SD_EVENT_ONESHOT);
+}
+
+/*
+ * The callback may publish the map, which replaces the paths, so restart the scan after each call.
+ */
+static void report_failed_paths(struct dm_map *map, const struct dm_maps_events *events, void *owner)
+{
+	size_t i = 0;
+
+	while (i < map->desired.path_count) {
+		struct dm_map_path *path = &map->desired.paths[i];
+
+		if (!path->tell) {
+			i++;
+			continue;
+		}
+		path->tell = false;
+		events->path_failed(owner, map->map_id, path->published.path_id);
+		i = 0;
+	}
+}
+
+static bool test_and_clear(bool *flag)
+{
+	const bool was = *flag;
+
+	*flag = false;
+	return was;
+}
+
+static void run_callbacks(struct dm_map *map)
+{
+	const struct dm_maps_events *events = map->maps->events;
+	void *owner = map->maps->owner;
+	struct dm_map_callbacks *callbacks = &map->callbacks;
+
+	if (test_and_clear(&callbacks->vanished))
+		events->vanished(owner, map->map_id);
+	if (test_and_clear(&callbacks->paths))
+		report_failed_paths(map, events, owner);
+	if (test_and_clear(&callbacks->starved))
+		events->starved(owner, map->map_id, map->outage.starved);
+	if (test_and_clear(&callbacks->expired))
+		events->expired(owner, map->map_id);
+	if (test_and_clear(&callbacks->loaded))
+		events->loaded(owner, map->map_id);
+	if (test_and_clear(&callbacks->users))
+		events->users(owner, map->map_id, map->kernel.users);
+	if (test_and_clear(&callbacks->shared))
+		events->shared(owner, map->map_id, &map->kernel.shared);
+	if (callbacks->trouble.code < 0) {
+		const struct fault load_error = callbacks->trouble;
+
+		callbacks->trouble.code = 0;
+		events->trouble(owner, map->map_id, &load_error);
+	}
+	if (test_and_clear(&callbacks->kept)) {
+		const struct fault why = callbacks->remove_error;
+
+		events->kept(owner, map->map_id, &why);
+	}
+}
+
+static int on_callbacks_pending(sd_event_source *source, int fd, uint32_t events, void *userdata)
+{
+	struct dm_maps *maps = userdata;
+
+	while (!list_empty(&maps->callbacks)) {
+		struct dm_map *map = list_first(&maps->callbacks, struct dm_map, callbacks.node);
+		const uint32_t map_id = map->map_id;
+		const bool published = map->desired.name != NULL;
+
+		list_remove(&map->callbacks.node);
+		if (map->callbacks.removed) {
+			dm_map_free(map);
+			if (published)
+				maps->events->removed(maps->owner, map_id);
+		} else {
+			run_callbacks(map);
+		}
+		if (!list_empty(&maps->callbacks) && time_slice_expired(maps->event))
+			return sd_event_source_set_enabled(source, SD_EVENT_ONESHOT);
+	}
+	return 0;
+}
+
+int callbacks_open(struct dm_maps *maps, struct fault *fault)
+{
+	const int result = loop_add_work(maps->event, &maps->tell, on_callbacks_pending, maps);
+
+	if (result < 0)
+		return fault_set(fault, result, "cannot make an event source: %s",
+				 strerror(-result));
+	return 0;
+}

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "luns.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lun-form.h"
+#include "pathd/cause.h"
+#include "pathd/iscsi-name.h"
+#include "pathd/scsi-cdb.h"
+
+static struct store_lun *find_location(const struct lun_locations *places, const char *target, uint32_t lun)
+{
+	for (size_t i = 0; i < places->count; i++)
+		if (places->places[i].lun == lun && strcmp(places->places[i].target_name, target) == 0)
+			return &places->places[i];
+	return NULL;
+}
+
+int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun, const char *wwid)
+{
+	struct store_lun *location = find_location(places, target, lun);
+	struct store_lun *grown;
+
+	if (location) {
+		if (wwid[0])
+			snprintf(location->wwid, sizeof(location->wwid), "%s", wwid);
+		return 0;
+	}
+	grown = reallocarray(places->places, places->count + 1, sizeof(*grown));
+	if (!grown)
+		return -ENOMEM;
+	places->places = grown;
+	memset(&grown[places->count], 0, sizeof(*grown));
+	grown[places->count].lun = lun;
+	snprintf(grown[places->count].target_name, sizeof(grown->target_name), "%s", target);
+	snprintf(grown[places->count].wwid, sizeof(grown->wwid), "%s", wwid);
+	places->count++;
+	return 0;
+}
+
+void lun_locations_clear(struct lun_locations *places)
+{
+	free(places->places);
+	*places = (struct lun_locations){ 0 };
+}
+
+bool lun_locations_overlap(const struct lun_locations *places, const struct lun_locations *others)
+{
+	for (size_t i = 0; i < others->count; i++)
+		if (find_location(places, others->places[i].target_name, others->places[i].lun))
+			return true;
+	return false;
+}
+
+bool lun_location_is_on(const struct store_lun *location, const struct nexus *nexus)
+{
+	return nexus->kind == NEXUS_ISCSI && strcmp(location->target_name, nexus->target) == 0;
+}
+
+struct path *lun_location_path(const struct store_lun *location, struct nexus *nexus)
+{
+	struct path *path = path_at(nexus, nexus_lun(nexus, location->lun));
+	uint32_t number;
+
+	if (path)
+		return path;
+	list_for_each(path, &nexus->paths, node) /* the target may use another addressing format */
+		if (scsi_lun_number(path->lun, &number) == 0 && number == location->lun)
+			return path;
+	return NULL;
+}
+
+const struct store_lun *lun_location_of(const struct lun_locations *places, const struct path *path)
+{
+	uint32_t number;
+
+	if (scsi_lun_number(path->lun, &number) < 0)
+		return NULL;
+	for (size_t i = 0; i < places->count; i++)
+		if (places->places[i].lun == number && lun_location_is_on(&places->places[i], path->nexus))
+			return &places->places[i];
+	return NULL;
+}
+
+bool lun_location_is_reused(const struct store_lun *location, const struct path *path)
+{
+	return path->dsm.has_unit && location->wwid[0] &&
+	       strcmp(location->wwid, path->dsm.unit.identity.wwid) != 0;
+}
+
+bool lun_location_is_known(struct manager *manager, const struct store_lun *location)
+{
+	const struct map_record *record;
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		if (lun_location_is_on(location, nexus))
+			return true;
+	list_for_each(record, &manager->map_records, node)
+		if (map_record_has_target(record, location->target_name))
+			return true;
+	return lun_record_find(manager, location->target_name, location->lun) != NULL;
+}
+
+bool map_awaits_adoption(struct manager *manager, const char *wwid)
+{
+	const struct map *map = wwid[0] ? map_find(manager, wwid) : NULL;
+
+	return wwid[0] && !(map && map->published) && map_is_preexisting(manager, wwid);
+}
+
+bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *places)
+{
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	const struct nexus *nexus;
+	char wwid[PLANE_NAME_MAX];
+
+	list_for_each(nexus, &manager->nexuses, node)
+		for (size_t i = 0; ops->lun_map_wwid && i < places->count; i++) {
+			if (!lun_location_is_on(&places->places[i], nexus))
+				continue;
+			ops->lun_map_wwid(manager->plane, nexus->id, nexus_lun(nexus, places->places[i].lun), wwid);
+			if (map_awaits_adoption(manager, wwid))
+				return true;
+		}
+	return false;
+}
+
+static int add_paths(const struct map *map, struct lun_locations *out)
+{
+	const struct path *path;
+	uint32_t number;
+
+	list_for_each(path, &map->paths, in_map)
+		if (path->nexus->kind == NEXUS_ISCSI && scsi_lun_number(path->lun, &number) == 0 &&
+		    lun_locations_add(out, path->nexus->target, number,
+				    path->dsm.unit.identity.wwid) < 0)
+			return -ENOMEM;
+	return 0;
+}
+
+/*
+ * Adds the locations from the LUN records, such as where the LUN was when it was detached.
+ * @known: the record of its map; if NULL, @identity is used as the WWID
+ */
+static int add_records(struct manager *manager, const struct map_record *known, const char *identity,
+		       struct lun_locations *out)
+{
+	const struct lun_record *record;
+	char wwid[STORE_WWID_SIZE];
+
+	snprintf(wwid, sizeof(wwid), "%s", identity);
+	if (known)
+		map_record_reported_wwid(known, wwid);
+	list_for_each(record, &manager->lun_records, node) {
+		const struct store_lun *location = &record->stored;
+
+		if (!wwid[0] || strcmp(location->wwid, wwid) != 0 ||
+		    (known && !map_record_has_target(known, location->target_name)))
+			continue;
+		if (lun_locations_add(out, location->target_name, location->lun, wwid) < 0)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+const struct map_record *lun_find_map_record(const struct manager *manager, const char *name)
+{
+	const struct map_record *record;
+
+	list_for_each(record, &manager->map_records, node)
+		if (map_record_matches_name(record, name))
+			return record;
+	return NULL;
+}
+
+int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
+		     struct lun_locations *out, struct fault *fault)
+{
+	const struct map *map = unit->map ? map_find(manager, unit->map) : NULL;
+	const struct map_record *record = map	       ? map->record
+					  : unit->map ? lun_find_map_record(manager, unit->map)
+						      : NULL;
+	char target[ISCSI_NAME_SIZE];
+	int code = 0;
+
+	if (unit->lun > SCSI_LUN_NUMBER_MAX)
+		return fault_set(fault, -EINVAL, "LUN %u: must be 0 to %d", unit->lun,
+				 SCSI_LUN_NUMBER_MAX);
+	if (!unit->map) {
+		code = iscsi_target_fold(unit->target, target, fault);
+		if (code < 0)
+			return code;
+		code = lun_locations_add(out, target, unit->lun, "");
+	} else {
+		code = map ? add_paths(map, out) : 0;
+		if (code == 0)
+			code = add_records(manager, record, unit->map, out);
+	}
+	if (code < 0)
+		return fault_set(fault, code, "no memory for a command");
+	if (out->count == 0 && !record)
+		return fault_set_cause(fault, CAUSE_NO_MAP, -ENOENT, "there is no map or unit %s",
+				     unit->map);
+	return 0;
+}

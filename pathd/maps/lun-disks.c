@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Supports programs that attach and detach volumes through sysfs: they scan the session's SCSI
+ * host, and write to the disk's `delete` attribute. In manual scan mode, pathd treats these as an
+ * attach and a detach. In automatic scan mode it recreates a deleted disk, unless the map was
+ * removed first, which counts as a detach.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/scsi-cdb.h"
+#include "luns.h"
+
+struct disk_list {
+	uint64_t *luns;
+	size_t count;
+};
+
+static void clear_list(struct disk_list *list)
+{
+	free(list->luns);
+}
+
+/* Returns false if the data plane has no disks, the nexus is not iSCSI, or memory is exhausted. */
+static bool list_disks(const struct nexus *nexus, struct disk_list *out)
+{
+	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	size_t capacity;
+
+	if (!ops->nexus_luns || nexus->kind != NEXUS_ISCSI)
+		return false;
+	capacity = ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0);
+	out->luns = calloc(capacity + 1, sizeof(*out->luns));
+	if (!out->luns)
+		return false;
+	out->count = MIN_OF(capacity, ops->nexus_luns(nexus->manager->plane, nexus->id, out->luns, capacity));
+	return true;
+}
+
+static bool has_lun(const struct disk_list *list, uint64_t lun)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->luns[i] == lun)
+			return true;
+	return false;
+}
+
+static struct lun_record *record_at(const struct nexus *nexus, uint64_t lun, uint32_t *number)
+{
+	return scsi_lun_number(lun, number) == 0
+		       ? lun_record_find(nexus->manager, nexus->target, *number)
+		       : NULL;
+}
+
+/*
+ * Removes the paths whose disks were deleted, and the records that would restore them. The LUN's
+ * paths on other sessions keep working until their disks are deleted, too.
+ */
+static void remove_deleted_paths(struct nexus *nexus, const struct disk_list *disks)
+{
+	struct path *path;
+	struct path *after;
+
+	list_for_each_safe(path, after, &nexus->paths, node) {
+		struct dsm_path_event gone = { .kind = DSM_PATH_REMOVE };
+		struct lun_record *record;
+		uint32_t number;
+
+		if (has_lun(disks, path->lun)) {
+			path->has_disk = true;
+			continue;
+		}
+		if (!path->has_disk)
+			continue;
+		record = record_at(nexus, path->lun, &number);
+		if (record)
+			lun_record_delete(nexus->manager, record);
+		path_event(path, &gone);
+	}
+}
+
+void lun_send_command(struct manager *manager, struct plane_command *command)
+{
+	struct nexus *nexus = nexus_by_id(manager, command->session_id);
+	const bool manual_scan = nexus && nexus->manual_scan;
+	const struct path *path = manual_scan ? path_at(nexus, command->lun) : NULL;
+
+	/* Until the first probe of a path succeeds, its disk may still be being created. */
+	command->no_new_disk = (manual_scan && command->cdb[0] == SCSI_REPORT_LUNS) ||
+			       (path && path->has_disk && path->dsm.has_unit);
+	manager->setup.plane_ops->execute(manager->plane, command);
+}
+
+static bool is_deleted_at(const struct lun_record *record, const struct nexus *nexus)
+{
+	return record->deleted && strcmp(record->stored.target_name, nexus->target) == 0;
+}
+
+static bool has_deleted(const struct nexus *nexus)
+{
+	const struct lun_record *record;
+
+	list_for_each(record, &nexus->manager->lun_records, node)
+		if (is_deleted_at(record, nexus))
+			return true;
+	return false;
+}
+
+/*
+ * If the session has no disk to send REPORT LUNS through, the kernel would create disks for all
+ * LUNs.
+ */
+bool luns_can_be_listed(const struct nexus *nexus)
+{
+	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+
+	return !ops->nexus_luns || (!nexus->manual_scan && !has_deleted(nexus)) ||
+	       ops->nexus_luns(nexus->manager->plane, nexus->id, NULL, 0) > 0;
+}
+
+/*
+ * Returns whether the disk was left by a daemon that crashed during a detach. A detach removes the
+ * map first, so a disk that is still in a map is not a leftover and may be in use.
+ */
+static bool is_left_over(struct nexus *nexus, uint64_t lun)
+{
+	uint32_t number;
+	struct lun_record *record = nexus->has_old_disks ? record_at(nexus, lun, &number) : NULL;
+
+	return record && !record->stored.wanted && !path_at(nexus, lun) &&
+	       !lun_locations_await_adoption(nexus->manager, &(struct lun_locations){ &record->stored, 1 });
+}
+
+void luns_sync_disks(struct nexus *nexus)
+{
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	/* Disks that disappear with their session do not indicate a detach. */
+	if (!nexus->manual_scan || nexus->number == 0 || nexus->state == MANAGER_SESSION_LOGGING_OUT ||
+	    !list_disks(nexus, &disks))
+		return;
+	remove_deleted_paths(nexus, &disks);
+	for (size_t i = 0; i < disks.count; i++) {
+		struct store_lun wanted = { .wanted = true };
+
+		if (path_at(nexus, disks.luns[i]) || lun_deletion_is_pending(nexus, disks.luns[i]) ||
+		    scsi_query_is_pending(nexus, disks.luns[i]) || is_left_over(nexus, disks.luns[i]))
+			continue;
+		if (record_at(nexus, disks.luns[i], &wanted.lun))
+			lun_record_delete(nexus->manager, record_at(nexus, disks.luns[i], &wanted.lun));
+		snprintf(wanted.target_name, sizeof(wanted.target_name), "%s", nexus->target);
+		if (lun_record_set(nexus->manager, &wanted, false) == 0)
+			path_found(nexus, disks.luns[i]);
+	}
+}
+
+/*
+ * Marks the LUN as detached. Its paths on other sessions keep working until their disks are
+ * deleted, too.
+ */
+static void record_deleted(struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	struct store_lun unwanted = { .wanted = false };
+	struct lun_record *record = record_at(path->nexus, path->lun, &unwanted.lun);
+
+	if (record && record->stored.wanted)
+		lun_record_delete(manager, take(record));
+	snprintf(unwanted.target_name, sizeof(unwanted.target_name), "%s", path->nexus->target);
+	if (!record && lun_record_set(manager, &unwanted, false) == 0)
+		lun_record_find(manager, unwanted.target_name, unwanted.lun)->deleted = true;
+	lun_record_learn_wwid(path);
+	path_event(path, &(struct dsm_path_event){ .kind = DSM_PATH_REMOVE });
+}
+
+void luns_sync_removed(struct nexus *nexus)
+{
+	cleanup(clear_list) struct disk_list disks = { 0 };
+	struct path *path;
+	struct path *after;
+	uint32_t number;
+
+	if (!list_disks(nexus, &disks))
+		return;
+	for (size_t i = 0; i < disks.count; i++) {
+		struct lun_record *record = record_at(nexus, disks.luns[i], &number);
+
+		if (record && record->deleted && !path_at(nexus, disks.luns[i]))
+			lun_record_delete(nexus->manager, record);
+	}
+	list_for_each_safe(path, after, &nexus->paths, node)
+		if (path->map && map_is_removed(path->map) && !path->map->detaching &&
+		    !has_lun(&disks, path->lun) && scsi_lun_number(path->lun, &number) == 0)
+			record_deleted(path);
+}
+
+void luns_clear_deleted(const struct nexus *nexus)
+{
+	struct lun_record *record;
+	struct lun_record *after;
+
+	list_for_each_safe(record, after, &nexus->manager->lun_records, node)
+		if (is_deleted_at(record, nexus))
+			lun_record_delete(nexus->manager, record);
+}
+
+void lun_delete_disk(struct nexus *nexus, uint64_t lun)
+{
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	if (list_disks(nexus, &disks) && has_lun(&disks, lun))
+		nexus->manager->setup.plane_ops->lun_delete_unused(nexus->manager->plane, nexus->id, lun);
+}
+
+void luns_delete_unwanted(struct nexus *nexus)
+{
+	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	if (nexus->manual_scan || !list_disks(nexus, &disks))
+		return;
+	for (size_t i = 0; i < disks.count; i++) {
+		uint32_t number;
+		const struct lun_record *record = record_at(nexus, disks.luns[i], &number);
+
+		if (record && !record->stored.wanted && !path_at(nexus, disks.luns[i]))
+			ops->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
+	}
+}
+
+void luns_delete_leftover(struct nexus *nexus)
+{
+	const struct plane_ops *ops = nexus->manager->setup.plane_ops;
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	if (nexus->has_old_disks && nexus->manual_scan && list_disks(nexus, &disks))
+		for (size_t i = 0; i < disks.count; i++)
+			if (is_left_over(nexus, disks.luns[i]))
+				ops->lun_delete_unused(nexus->manager->plane, nexus->id, disks.luns[i]);
+	nexus->has_old_disks = false;
+}
+
+void luns_delete_queried(struct nexus *nexus, const uint64_t *lun)
+{
+	cleanup(clear_list) struct disk_list disks = { 0 };
+
+	if (!list_disks(nexus, &disks))
+		return;
+	for (size_t i = 0; i < disks.count; i++)
+		if ((!lun || disks.luns[i] == *lun) && !path_at(nexus, disks.luns[i]) &&
+		    !lun_should_have_path(nexus, disks.luns[i]) && !scsi_query_is_pending(nexus, disks.luns[i]))
+			lun_deletion_schedule(nexus, disks.luns[i], false);
+}

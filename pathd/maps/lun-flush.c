@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "lun-flush.h"
+
+#include "base/cleanup.h"
+#include "pathd/scsi-cdb.h"
+#include "pathd/scsi-sense.h"
+#include "task.h"
+
+#define TRY_MS 1000 /* our limit: the minimum time to wait for a response */
+#define ASC_INVALID_OPCODE 0x20
+#define ASC_INVALID_FIELD 0x24
+
+/* A LUN flushes its cache before it becomes write-protected: SPC-4, Control mode page, SWP. */
+bool lun_has_write_cache(const struct map *map)
+{
+	return map->unit.limits.write_cache && !map->unit.read_only;
+}
+
+static bool is_late(const struct lun_flush *flush)
+{
+	return manager_now_ms(flush->manager) >= flush->deadline_ms;
+}
+
+static void note(struct lun_flush *flush, const char *why)
+{
+	snprintf(flush->unflushed, sizeof(flush->unflushed),
+		 "what the unit had in its cache was not flushed: %s", why);
+}
+
+static void fail(struct lun_flush *flush, const char *why)
+{
+	note(flush, why);
+	flush->tried(flush, !is_late(flush));
+}
+
+static void succeed(struct lun_flush *flush)
+{
+	flush->unflushed[0] = '\0';
+	flush->tried(flush, false);
+}
+
+/*
+ * A LUN that does not support the command has no cache. Other ILLEGAL REQUEST codes mean that the
+ * LUN does not exist, or is not accessible through this port.
+ */
+static bool is_unknown_command(const struct scsi_sense *sense)
+{
+	return sense->valid && sense->key == SCSI_KEY_ILLEGAL_REQUEST &&
+	       (sense->asc == ASC_INVALID_OPCODE || sense->asc == ASC_INVALID_FIELD);
+}
+
+/* Checks the WWID after the flush: the target may have reused the LUN number without notice. */
+static void verify_wwid(struct lun_flush *flush)
+{
+	flush->question = ++flush->manager->inquiries;
+	flush->answer_ms = MAX_OF(flush->answer_ms, manager_now_ms(flush->manager) + TRY_MS);
+	lun_flush_try(flush);
+}
+
+static void on_flushed(struct task *task, const struct plane_result *result)
+{
+	struct lun_flush *flush = task->owner;
+	struct dsm_outcome outcome;
+
+	task_read_outcome(result, &outcome);
+	flush->task = NULL;
+	task_free(task);
+	if (result->outcome != PLANE_OUTCOME_RESPONSE)
+		fail(flush, "the unit did not answer");
+	else if (result->status == SCSI_GOOD || is_unknown_command(&outcome.sense))
+		verify_wwid(flush);
+	else
+		fail(flush, "the unit refused it");
+}
+
+static const struct task_ops flush_ops = { .step = on_flushed };
+
+static bool is_working(const struct path *path)
+{
+	return path && path->nexus->number != 0 && path_carries_io(path);
+}
+
+/*
+ * Returns the next working path after @last_id. Skips paths that await revalidation: they may reach
+ * another LUN.
+ */
+static const struct path *choose_path(const struct map *map, uint32_t last_id)
+{
+	const struct path *first = NULL;
+	const struct path *path;
+	bool passed = false;
+
+	list_for_each(path, &map->paths, in_map) {
+		if (is_working(path) && path->doubts >= path->nexus->doubts) {
+			if (passed)
+				return path;
+			first = first ? first : path;
+		}
+		passed |= path->id == last_id;
+	}
+	return first;
+}
+
+static void send_flush(struct lun_flush *flush, const struct map *map)
+{
+	const uint64_t now_ms = manager_now_ms(flush->manager);
+	const struct path *path = choose_path(map, flush->path_id);
+	uint8_t cdb[SCSI_CDB_SIZE];
+
+	flush->task = path ? task_new(path->nexus, &flush_ops) : NULL;
+	if (!flush->task) {
+		fail(flush, path ? "no memory for a command" : "no path leads to it");
+		return;
+	}
+	note(flush, "the unit did not answer");
+	flush->task->owner = flush;
+	flush->path_id = path->id;
+	flush->answer_ms = MAX_OF(flush->deadline_ms, now_ms + TRY_MS);
+	task_execute(flush->task, path->lun, cdb, (uint8_t)scsi_cdb_synchronize_cache_10(cdb, 0, 0), 0,
+		     (uint32_t)(flush->answer_ms - now_ms));
+	flush->tried(flush, true);
+}
+
+/*
+ * Enforces the deadline here, because the data plane can take much longer than the timeout to fail
+ * a command.
+ */
+static bool is_attempt_pending(const struct lun_flush *flush, const struct map *map)
+{
+	return (flush->task || flush->question != 0) && map && is_working(map_path(map, flush->path_id)) &&
+	       manager_now_ms(flush->manager) < flush->answer_ms;
+}
+
+void lun_flush_try(struct lun_flush *flush)
+{
+	const struct map *map = flush->map_id != 0 ? map_by_id(flush->manager, flush->map_id) : NULL;
+	struct path *path_to_verify = map && flush->question != 0 ? map_path(map, flush->path_id) : NULL;
+
+	if (path_to_verify && path_to_verify->inquiries >= flush->question) {
+		succeed(flush);
+		return;
+	}
+	if (is_attempt_pending(flush, map)) {
+		if (path_to_verify)
+			path_check_now(path_to_verify);
+		flush->tried(flush, true);
+		return;
+	}
+	lun_flush_stop(flush);
+	if (!(map ? lun_has_write_cache(map) : flush->has_cache)) {
+		succeed(flush);
+	} else if (!map) {
+		note(flush, "no path leads to it");
+		flush->tried(flush, false);
+	} else if (flush->path_id != 0 && is_late(flush)) {
+		flush->tried(flush, false);
+	} else {
+		send_flush(flush, map);
+	}
+}
+
+void lun_flush_stop(struct lun_flush *flush)
+{
+	flush->question = 0;
+	if (flush->task)
+		task_orphan(take(flush->task));
+}

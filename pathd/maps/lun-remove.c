@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "lun-remove.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "lun-form.h"
+#include "pathd/scsi-cdb.h"
+
+/** The state of one lun_removal_check() call. */
+struct check {
+	uint64_t since_ms;
+	struct fault *fault;
+	int code;
+};
+
+/* Continues after a result that is not known yet, so that all disks are checked concurrently. */
+static void check_disk(struct check *check, const struct nexus *nexus, uint64_t lun)
+{
+	const struct manager *manager = nexus->manager;
+
+	if (check->code != -EBUSY)
+		check->code = manager->setup.plane_ops->check_disks(manager->plane, nexus->id, &lun, check->since_ms,
+								    check->fault) ?: check->code;
+}
+
+static void check_locations(struct check *check, struct nexus *nexus, const struct lun_locations *places,
+			 const struct map *map)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_lun *location = &places->places[i];
+		const struct path *path;
+
+		if (!lun_location_is_on(location, nexus))
+			continue;
+		path = lun_location_path(location, nexus);
+		if (!path)
+			check_disk(check, nexus, nexus_lun(nexus, location->lun));
+		else if (!(map && path->map == map) && !lun_location_is_reused(location, path))
+			check_disk(check, nexus, path->lun);
+	}
+}
+
+int lun_removal_check(struct manager *manager, const struct lun_locations *places, const struct map *map,
+		   uint64_t since_ms, struct fault *fault)
+{
+	struct check check = { .since_ms = since_ms, .fault = fault };
+	const struct path *path;
+	struct nexus *nexus;
+
+	if (!manager->setup.plane_ops->check_disks)
+		return 0;
+	if (map)
+		list_for_each(path, &map->paths, in_map)
+			check_disk(&check, path->nexus, path->lun);
+	list_for_each(nexus, &manager->nexuses, node)
+		check_locations(&check, nexus, places, map);
+	return check.code;
+}
+
+static int add_disk(struct lun_removal *removal, const struct nexus *nexus, uint64_t lun)
+{
+	struct pending_disk *grown =
+		reallocarray(removal->disks, removal->disk_count + 1, sizeof(*grown));
+
+	if (!grown)
+		return -ENOMEM;
+	removal->disks = grown;
+	grown[removal->disk_count++] = (struct pending_disk){ nexus->id, lun };
+	return 0;
+}
+
+/* Also removes a path whose session is down, which would otherwise wait for the reconnect. */
+static void remove_path(struct lun_removal *removal, struct path *path)
+{
+	struct dsm_path_event gone = { .kind = DSM_PATH_REMOVE };
+	struct nexus *nexus = path->nexus;
+	const uint64_t lun = path->lun;
+
+	add_disk(removal, nexus, lun);
+	if (path_event(path, &gone))
+		path_free(path);
+	if (nexus->number == 0 || nexus->kind == NEXUS_SCSI)
+		lun_deletion_schedule(nexus, lun, false);
+}
+
+/* A disk can lack a path if, for example, its session has not come up since pathd started. */
+static void delete_disks_without_path(struct lun_removal *removal, const struct lun_locations *places, struct nexus *nexus)
+{
+	for (size_t i = 0; i < places->count; i++) {
+		const struct store_lun *location = &places->places[i];
+		const uint64_t lun = nexus_lun(nexus, location->lun);
+
+		if (!lun_location_is_on(location, nexus) || lun_location_path(location, nexus))
+			continue;
+		lun_delete_disk(nexus, lun);
+		/* also if an earlier detach has requested its deletion */
+		add_disk(removal, nexus, lun);
+	}
+}
+
+/*
+ * Another logical unit now has this LUN number. Delete the record, so that it also stays after a
+ * restart.
+ */
+static void keep_reused_lun(struct manager *manager, const struct store_lun *location)
+{
+	struct lun_record *record = lun_record_find(manager, location->target_name, location->lun);
+
+	if (record)
+		lun_record_delete(manager, record);
+}
+
+void lun_removal_start(struct lun_removal *removal, struct manager *manager, const struct lun_locations *places,
+		    const struct map *map)
+{
+	struct nexus *nexus;
+	struct path *path;
+	struct path *after;
+
+	list_for_each(nexus, &manager->nexuses, node)
+		delete_disks_without_path(removal, places, nexus);
+	list_for_each(nexus, &manager->nexuses, node)
+		list_for_each_safe(path, after, &nexus->paths, node) {
+			const struct store_lun *location = lun_location_of(places, path);
+
+			if (map && path->map == map)
+				remove_path(removal, path);
+			else if (location && lun_location_is_reused(location, path))
+				keep_reused_lun(manager, location);
+			else if (location)
+				remove_path(removal, path);
+		}
+}
+
+const struct pending_disk *lun_removal_pending_disk(const struct lun_removal *removal, const struct manager *manager)
+{
+	const struct plane_ops *ops = manager->setup.plane_ops;
+
+	for (size_t i = 0; ops->lun_is_gone && i < removal->disk_count; i++)
+		if (!ops->lun_is_gone(manager->plane, removal->disks[i].nexus_id,
+				    removal->disks[i].lun))
+			return &removal->disks[i];
+	return NULL;
+}
+
+void lun_removal_clear(struct lun_removal *removal)
+{
+	free(removal->disks);
+	*removal = (struct lun_removal){ 0 };
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The locations (target and LUN number) of a logical unit. Used by lun-attach.c and lun-detach.c.
+ */
+#pragma once
+
+#include "maps.h"
+
+#define LUN_POLL_MIN_MS 20
+#define LUN_POLL_MAX_MS 500
+
+/**
+ * Returns when a waiting command should poll again. The interval grows with the time waited, so
+ * that many such commands do not take CPU time from the work that they wait for. Times are
+ * monotonic.
+ */
+static inline uint64_t lun_next_poll_ms(uint64_t begun_ms, uint64_t now_ms, uint64_t deadline_ms)
+{
+	const uint64_t pause_ms = MIN_OF((now_ms - begun_ms) / 4, (uint64_t)LUN_POLL_MAX_MS);
+	const uint64_t at_ms = MIN_OF(now_ms + pause_ms, deadline_ms);
+
+	return MAX_OF(at_ms, now_ms + LUN_POLL_MIN_MS);
+}
+
+/**
+ * A set of locations. Each is a target and a LUN number, and applies to all sessions to that
+ * target.
+ */
+struct lun_locations {
+	struct store_lun *places;
+	size_t count;
+};
+
+/**
+ * lun_locations_add - add a location, or update its WWID. Returns 0 or -ENOMEM. @wwid: "" if
+ * unknown
+ */
+int lun_locations_add(struct lun_locations *places, const char *target, uint32_t lun, const char *wwid);
+void lun_locations_clear(struct lun_locations *places);
+/**
+ * lun_locations_find - add the locations that a command refers to: those of a map's paths and of
+ * its LUN records, or the given target and LUN.
+ */
+int lun_locations_find(struct manager *manager, const struct manager_lun *unit,
+		     struct lun_locations *out, struct fault *fault);
+
+/** Returns whether @nexus is a session to the target of this location. */
+bool lun_location_is_on(const struct store_lun *location, const struct nexus *nexus);
+/** Returns the path to this location on @nexus, or NULL. */
+struct path *lun_location_path(const struct store_lun *location, struct nexus *nexus);
+/** Returns the location of @path, or NULL if it is not in @places. */
+const struct store_lun *lun_location_of(const struct lun_locations *places, const struct path *path);
+
+/**
+ * Returns whether @path reports a different WWID than @location: the array has reused the LUN
+ * number.
+ */
+bool lun_location_is_reused(const struct store_lun *location, const struct path *path);
+
+/** Returns whether the location's target has a session, or is known from a map or LUN record. */
+bool lun_location_is_known(struct manager *manager, const struct store_lun *location);
+
+/** Returns the record with this name, alias or WWID, even if its map does not exist; or NULL. */
+const struct map_record *lun_find_map_record(const struct manager *manager, const char *name);
+/** Returns whether a pre-existing map with this WWID has not been adopted yet. False for "". */
+bool map_awaits_adoption(struct manager *manager, const char *wwid);
+/** Returns whether such a map uses a disk at one of these locations. */
+bool lun_locations_await_adoption(struct manager *manager, const struct lun_locations *places);
+
+/** Returns whether a detach of any of these locations is running or queued. */
+bool lun_is_detaching(const struct manager *manager, const struct lun_locations *places);
+/** Returns whether the two sets have a location in common. */
+bool lun_locations_overlap(const struct lun_locations *places, const struct lun_locations *others);
+/** Returns whether an attach of any of these locations is being written to the state database. */
+bool lun_attach_is_storing(const struct manager *manager, const struct lun_locations *places);
+/**
+ * Fails attaches of these locations with -ECANCELED, because the LUN is being detached.
+ * @begun: true for attaches that wait for the LUN, false for those queued behind a detach
+ */
+void lun_attach_cancel(struct manager *manager, const struct lun_locations *places, bool begun);
+/** Detaches the LUN of a failed attach in the background. Takes ownership of @places. */
+void lun_detach_in_background(struct manager *manager, struct lun_locations *places);

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Reports the LUN alerts of maps: one event when an alert is raised, a status entry while it is
+ * active, and an event when writes succeed again.
+ */
+#include <stdlib.h>
+
+#include "base/cleanup.h"
+#include "maps.h"
+#include "manager/timer.h"
+#include "lun-alerts.h"
+
+struct map_alerts {
+	struct lun_alert_state states[LUN_ALERT_COUNT];
+	struct refusal *status_entries[LUN_ALERT_COUNT];
+	sd_event_source *timer;
+};
+
+static const struct {
+	enum event event;
+	enum manager_event_level level;
+	const char *text;
+	const char *hint;
+} alert_messages[] = {
+	[LUN_ALERT_OUT_OF_SPACE] = { EVENT_LUN_OUT_OF_SPACE, MANAGER_EVENT_ERROR,
+		"its unit has no space left, so writes fail",
+		"add space at the storage, or delete there what nobody needs" },
+	[LUN_ALERT_RESERVED] = { EVENT_LUN_RESERVATION_CONFLICT, MANAGER_EVENT_ERROR,
+		"its unit is reserved by others, so I/O fails",
+		"`pathctl pr keys` shows whose keys there are; who has reserved it must release it" },
+	[LUN_ALERT_SPACE_LOW] = { EVENT_LUN_SPACE_LOW, MANAGER_EVENT_WARNING,
+		"its unit warns that it will be full soon",
+		"add space at the storage in time; `fstrim` gives back what file systems have freed" },
+	[LUN_ALERT_HEALTH] = { EVENT_LUN_FAILURE_PREDICTED, MANAGER_EVENT_WARNING,
+		"its unit predicts that it will fail",
+		"make sure that there is a copy, and look at the disks on the storage" },
+	[LUN_ALERT_MEDIUM] = { EVENT_LUN_MEDIUM_ERROR, MANAGER_EVENT_ERROR,
+		"its unit has blocks that cannot be read or written",
+		"look at the disks on the storage, and check what lies on the map" },
+};
+
+/*
+ * Sums the writes of all paths. This may query the kernel, so it is done only for alerts that need
+ * it.
+ */
+static uint64_t count_writes(const struct map *map, enum lun_alert alert)
+{
+	const struct manager *manager = map->manager;
+	const struct path *path;
+	uint64_t writes = 0;
+
+	if (!lun_alert_fails_writes(alert))
+		return 0;
+	list_for_each(path, &map->paths, in_map) {
+		struct plane_path_stats stats = { 0 };
+
+		if (manager->setup.plane_ops->path_stats(manager->plane, map->id, path->id, &stats))
+			writes += stats.writes;
+	}
+	return writes;
+}
+
+static void emit_event(const struct map *map, enum event event, enum manager_event_level level,
+		 const char *text, const char *hint)
+{
+	events_report(map->manager->events, event,
+		    &(struct event_subject){ level, "map", map->record->stored.name, NULL, NULL },
+		    "%s%s%s", text, hint ? "; " : "", hint ? hint : "");
+}
+
+static void clear_alert(struct map *map, enum lun_alert alert)
+{
+	refusal_clear(&map->complaints->status_entries[alert]);
+	if (lun_alert_fails_writes(alert))
+		emit_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE, "its unit takes writes again", NULL);
+}
+
+static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
+{
+	struct map *map = owner;
+	const uint64_t now_ms = manager_now_ms(map->manager);
+
+	for (size_t i = LUN_ALERT_NONE + 1; i < LUN_ALERT_COUNT; i++) {
+		struct lun_alert_state *alert_state = &map->complaints->states[i];
+
+		if (alert_state->heard_ms == 0)
+			continue;
+		if (lun_alert_expire(alert_state, i, count_writes(map, i), now_ms))
+			clear_alert(map, i);
+		else
+			timer_set_earlier(source, lun_alert_next_check_ms(alert_state, i, now_ms));
+	}
+	return 0;
+}
+
+static struct map_alerts *alerts_new(struct map *map)
+{
+	struct map_alerts *complaints = calloc(1, sizeof(*complaints));
+
+	if (!complaints || timer_new(map->manager->setup.event, on_timer, map, &complaints->timer,
+				     NULL) < 0) {
+		free(complaints);
+		return NULL;
+	}
+	return complaints;
+}
+
+void map_alerts_on_rule(struct map *map, const struct dsm_rule *rule)
+{
+	const enum lun_alert alert = lun_alert_from_rule(rule);
+	const uint64_t now_ms = manager_now_ms(map->manager);
+	struct lun_alert_state *alert_state;
+
+	/* A map that uses reservations reports conflicts itself, in more detail. */
+	if (alert == LUN_ALERT_NONE ||
+	    (alert == LUN_ALERT_RESERVED && map->reservation))
+		return;
+	if (!map->complaints)
+		map->complaints = alerts_new(map);
+	if (!map->complaints)
+		return;
+	alert_state = &map->complaints->states[alert];
+	if (!lun_alert_raise(alert_state, count_writes(map, alert), now_ms))
+		return;
+	map_note(map, alert_messages[alert].text);
+	refusal_set(map->manager, &map->complaints->status_entries[alert], alert_messages[alert].event, "map",
+		     map->record->stored.name, alert_messages[alert].text, alert_messages[alert].hint);
+	emit_event(map, alert_messages[alert].event, alert_messages[alert].level, alert_messages[alert].text,
+	     alert_messages[alert].hint);
+	timer_set_earlier(map->complaints->timer,
+			  lun_alert_next_check_ms(alert_state, alert, now_ms));
+}
+
+void map_alerts_rename(struct map *map)
+{
+	for (size_t i = 0; map->complaints && i < LUN_ALERT_COUNT; i++)
+		refusal_rename(map->complaints->status_entries[i], "map", map->record->stored.name);
+}
+
+void map_alerts_free(struct map *map)
+{
+	if (!map->complaints)
+		return;
+	for (size_t i = 0; i < LUN_ALERT_COUNT; i++)
+		refusal_clear(&map->complaints->status_entries[i]);
+	sd_event_source_disable_unref(map->complaints->timer);
+	free(take(map->complaints));
+}

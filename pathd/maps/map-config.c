@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Map settings from configuration files. They take precedence over settings made by commands, which
+ * remain stored and apply again when the file no longer sets them.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "maps.h"
+#include "pathd/cause.h"
+#include "pathd/scsi-cdb.h"
+#include "pathd/state/config-objects.h"
+
+void map_record_link_config(struct manager *manager, struct map_record *record)
+{
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+
+	record->wish = config_objects ? config_objects_find(config_objects, CONFIG_OBJECT_MAP, record->stored.wwid) : NULL;
+}
+
+void map_records_link_config(struct manager *manager)
+{
+	struct map_record *record;
+
+	list_for_each(record, &manager->map_records, node) {
+		const bool excluded = map_record_excluded(record);
+		const struct config_object_map *had = record->wish ? &record->wish->map : NULL;
+		struct store_map before, after;
+
+		map_record_settings(record, &before);
+		map_record_link_config(manager, record);
+		map_record_settings(record, &after);
+		record->config_changed |= excluded != map_record_excluded(record) ||
+				    memcmp(&before, &after, sizeof(before)) != 0 ||
+				    !config_object_same_timers(had, record->wish ? &record->wish->map : NULL);
+	}
+}
+
+void map_record_settings(const struct map_record *record, struct store_map *out)
+{
+	const struct config_object_map *wish = record->wish ? &record->wish->map : NULL;
+
+	*out = record->stored;
+	if (!wish)
+		return;
+	if (wish->specified & STORE_MAP_POLICY) {
+		const struct policy_ops *policy =
+			wish->config.policy ? wish->config.policy : policy_default();
+
+		snprintf(out->policy, sizeof(out->policy), "%s", policy->name);
+	}
+	if (wish->specified & STORE_MAP_FAILBACK)
+		out->failback = wish->config.failback;
+	if (wish->specified & STORE_MAP_NO_PATH) {
+		out->no_path = wish->config.no_path;
+		out->no_path_timeout_ms = wish->config.no_path_timeout_ms;
+	}
+	out->specified |= wish->specified;
+}
+
+/*
+ * Returns the name configured for the path's target and LUN. It is applied only to a new map, and
+ * then stays with that WWID even if the LUN number is reused.
+ */
+static const char *name_at(const struct path *path)
+{
+	const struct config_objects *config_objects = path->nexus->manager->setup.config->config_objects;
+	const struct config_object *wish = NULL;
+	uint32_t lun;
+
+	if (config_objects && scsi_lun_number(path->lun, &lun) == 0)
+		wish = config_objects_find_lun(config_objects, path->nexus->target, lun);
+	return wish ? wish->map.name : "";
+}
+
+bool map_record_use_config_name(const struct path *path, struct map_record *record)
+{
+	struct manager *manager = path->nexus->manager;
+	const char *name =
+		record->wish && record->wish->map.name[0] ? record->wish->map.name : name_at(path);
+
+	if (!*name || map_name_taken(manager, name, record))
+		return false;
+	snprintf(record->stored.name, sizeof(record->stored.name), "%s", name);
+	return true;
+}
+
+bool map_record_excluded(const struct map_record *record)
+{
+	return record->wish && record->wish->map.excluded;
+}
+
+bool map_is_preexisting(const struct manager *manager, const char *wwid)
+{
+	const struct plane_ops *ops = manager->setup.plane_ops;
+	char name[PLANE_NAME_MAX];
+
+	return ops->map_found && ops->map_found(manager->plane, wwid, name);
+}
+
+/*
+ * A new LUN has no record, and an excluded LUN never gets one. Look it up by its prospective WWID.
+ */
+bool map_config_excludes(const struct path *path)
+{
+	struct manager *manager = path->nexus->manager;
+	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct map_record *record = config_objects ? map_record_for(manager, path) : NULL;
+	const struct config_object *wish = record ? record->wish : NULL;
+	char wwid[STORE_WWID_SIZE];
+
+	if (config_objects && !record && map_identity_new(manager, path, wwid, NULL) == 0)
+		wish = config_objects_find(config_objects, CONFIG_OBJECT_MAP, wwid);
+	return wish && wish->map.excluded && !map_is_preexisting(manager, wish->name);
+}
+
+static int set_in_file(const struct map_record *record, const char *what, struct fault *fault)
+{
+	return fault_set_cause(fault, CAUSE_SET_BY_CONFIGURATION, -EPERM, "the %s of map %s is set in %s:%u", what,
+			     record->stored.name, record->wish->file, record->wish->line);
+}
+
+int map_record_may_name(const struct map_record *record, const char *name, struct fault *fault)
+{
+	const char *configured = record->wish ? record->wish->map.name : "";
+
+	return *configured && strcmp(configured, name) != 0 ? set_in_file(record, "name", fault) : 0;
+}
+
+int map_record_may_set(const struct map_record *record, unsigned int fields, const char *what,
+		       struct fault *fault)
+{
+	const struct config_object *wish = record->wish;
+
+	if (!wish || !(wish->map.specified & fields))
+		return 0;
+	return set_in_file(record, what, fault);
+}

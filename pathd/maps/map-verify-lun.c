@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * With join = proven, verifies that a target that is new to a map reaches the same logical unit.
+ * dsm-probe-key.h does this with a temporary probe key. Only one path at a time is verified against a
+ * map, so that a probe key that is seen must belong to that path.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/dsm-probe-key.h"
+#include "task.h"
+
+#define RETRY_MS 2000   /* our limit: retry delay if a path did not respond */
+#define BUSY_RETRY_MS 60000 /* our limit: retry delay if other hosts had keys registered */
+
+const char verify_lun_hint[] =
+	"if it is the same unit, name both targets in same-storage of [claim] in pathd.conf; if not, give it "
+	"another identity on the storage";
+
+static const char retry_hint[] = "it is asked again in a moment";
+
+struct mark {
+	struct path *path;
+	uint32_t map_id;
+	bool duplicate_lun; /* the path has another LUN number than the map uses on its target */
+	struct task *task;
+	struct dsm_probe_key machine; /* after a failure, the path waits for a retry or its next login */
+};
+
+static bool is_up(const struct path *path)
+{
+	return path->dsm.verified && path->nexus->number != 0 &&
+	       path->nexus->number == path->dsm.nexus;
+}
+
+/* Chooses the map's path to compare with. Prefers one on which this node's key is registered. */
+static struct path *choose_reference_path(const struct map *map)
+{
+	struct path *known = NULL;
+	struct path *path;
+
+	list_for_each(path, &map->paths, in_map)
+		if (is_up(path) && (!known || (path->registered && !known->registered)))
+			known = path;
+	return known;
+}
+
+/* ---- running the state machine ---- */
+
+/* A definite result (a different LUN, or no support) is not retried before the next login. */
+static void refuse(struct mark *mark, const struct fault *fault)
+{
+	const uint64_t now_ms = manager_now_ms(mark->task->manager);
+	const bool known = fault->code == -EXDEV || fault->code == -EOPNOTSUPP;
+	const bool busy = fault->code == -EBUSY;
+	const char *hint = mark->duplicate_lun ? duplicate_lun_hint : verify_lun_hint;
+
+	map_refuse_path(mark->path, fault->text, known || busy ? hint : retry_hint);
+	if (!known)
+		task_sleep_until(mark->task, now_ms + (busy ? BUSY_RETRY_MS : RETRY_MS));
+}
+
+static void finish_verification(struct mark *mark, struct fault *fault)
+{
+	struct path *path = mark->path;
+	struct map *map = map_by_id(path->nexus->manager, mark->map_id);
+
+	if (!map) {
+		map_verify_lun_end(path);
+		map_place_path(path);
+		return;
+	}
+	map->marked = NULL;
+	if (fault->code == 0) {
+		if (mark->duplicate_lun)
+			path->same_lu_map_id = map->id;
+		map_remember_target(map, path->nexus);
+		map_verify_lun_end(path);
+	} else {
+		fault_prefix(fault, "not joined with map %s", map->record->stored.name);
+		refuse(mark, fault);
+	}
+	map_place_waiting(map);
+}
+
+/* Returns false if the path for the command is unavailable. */
+static bool send_command(struct mark *mark)
+{
+	const struct dsm_reservation_command *command = &mark->machine.command;
+	const struct map *map = map_by_id(mark->task->manager, mark->map_id);
+	const struct path *through = mark->path;
+
+	if (command->path_id != through->id)
+		through = map ? map_path(map, command->path_id) : NULL;
+	if (!through || !is_up(through))
+		return false;
+	task_fill_reservation(mark->task, through->lun, command);
+	mark->task->command.session_id = through->nexus->id;
+	task_execute_command(mark->task);
+	return true;
+}
+
+static void step(struct mark *mark, const struct dsm_probe_event *event)
+{
+	const struct dsm_probe_event not_sent = {
+		.kind = DSM_PROBE_RESULT,
+		.now_ms = event->now_ms,
+		.outcome.transport = DSM_TRANSPORT_NO_CONNECTION,
+	};
+	struct fault fault = { 0 };
+	int action = dsm_probe_key_handle(&mark->machine, event, &fault);
+
+	while (action == DSM_PROBE_SEND && !send_command(mark))
+		action = dsm_probe_key_handle(&mark->machine, &not_sent, &fault);
+	if (action == DSM_PROBE_SLEEP)
+		task_sleep_until(mark->task, mark->machine.series.wake_ms);
+	else if (action == DSM_PROBE_DONE || action < 0)
+		finish_verification(mark, &fault);
+}
+
+static void on_command(struct task *task, const struct plane_result *result)
+{
+	struct dsm_probe_event event = {
+		.kind = DSM_PROBE_RESULT,
+		.now_ms = manager_now_ms(task->manager),
+		.data = task->room->data,
+		.data_length = task->command.data_out ? 0 : result->transferred,
+	};
+
+	task_read_outcome(result, &event.outcome);
+	step(task->owner, &event);
+}
+
+static void on_tick(struct task *task)
+{
+	const struct dsm_probe_event tick = {
+		.kind = DSM_PROBE_TICK,
+		.now_ms = manager_now_ms(task->manager),
+	};
+	struct mark *mark = task->owner;
+	struct path *path = mark->path;
+
+	if (!mark->machine.series.ended) {
+		step(mark, &tick);
+		return;
+	}
+	map_verify_lun_end(path);
+	map_place_path(path);
+}
+
+static const struct task_ops verification_ops = {
+	.data_bytes = SCSI_PR_IN_MAX,
+	.step = on_command,
+	.tick = on_tick,
+};
+
+/* ---- starting and stopping ---- */
+
+static void read_config(const struct map *map, const struct path *path, struct dsm_probe_key_config *out)
+{
+	const struct manager *manager = map->manager;
+	const struct path *known = choose_reference_path(map);
+
+	*out = (struct dsm_probe_key_config){
+		.host = manager->node.stored.host_random,
+		.known = known ? known->id : 0,
+		.fresh = path->id,
+		.key = map->record->reservation.key ? map->record->reservation.key
+						    : manager->node.key,
+	};
+	if (!known || !known->nexus->isid)
+		return;
+	snprintf(out->initiator, sizeof(out->initiator), "%s", known->nexus->initiator);
+	memcpy(out->isid, known->nexus->isid->bytes, sizeof(out->isid));
+}
+
+static struct mark *verification_new(struct map *map, struct path *path)
+{
+	struct mark *mark = calloc(1, sizeof(*mark));
+	struct dsm_probe_key_config config;
+
+	if (!mark)
+		return NULL;
+	mark->task = task_new(path->nexus, &verification_ops);
+	if (!mark->task) {
+		free(mark);
+		return NULL;
+	}
+	mark->task->owner = mark;
+	mark->path = path;
+	mark->map_id = map->id;
+	mark->duplicate_lun = !list_empty(&path->skipped);
+	read_config(map, path, &config);
+	/* This node's key proves nothing here: a clone on the same target may list the same port. */
+	if (mark->duplicate_lun)
+		config.key = 0;
+	dsm_probe_key_init(&mark->machine, &config);
+	return mark;
+}
+
+void map_verify_lun_begin(struct map *map, struct path *path)
+{
+	struct manager *manager = map->manager;
+
+	if (path->mark && path->mark->map_id != map->id)
+		map_verify_lun_end(path);
+	path->unplaced = true;
+	lun_index_put(&manager->waiting_by_lun, &path->waiting, &path->dsm.unit.identity, path);
+	if (path->mark || map->marked || !is_up(path))
+		return;
+	path->mark = verification_new(map, path);
+	if (!path->mark)
+		return;
+	map->marked = path;
+	step(path->mark, &(struct dsm_probe_event){ .kind = DSM_PROBE_START,
+						     .now_ms = manager_now_ms(manager) });
+}
+
+void map_verify_lun_end(struct path *path)
+{
+	struct mark *mark = take(path->mark);
+	struct map *map;
+
+	if (!mark)
+		return;
+	map = map_by_id(path->nexus->manager, mark->map_id);
+	task_orphan(mark->task);
+	free(mark);
+	if (!map || map->marked != path)
+		return;
+	map->marked = NULL;
+	if (!map->manager->closing) /* verify the next waiting path */
+		map_place_waiting(map);
+}

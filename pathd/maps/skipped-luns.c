@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * LUNs that a target reports but that get no path: controllers, enclosures, management LUNs, and
+ * numbers without a logical unit. pathd logs each one once and counts them. After each REPORT LUNS,
+ * it sends one INQUIRY to each of them to check whether it has become a disk.
+ */
+#include "skipped-luns.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "pathd/log.h"
+#include "pathd/scsi-cdb.h"
+#include "pathd/scsi-vpd.h"
+#include "task.h"
+
+#define SHOWN_MAX 4 /* our limit: LUNs listed in the one-line summary */
+
+struct skipped_lun {
+	struct list node; /* in nexus->left_out.units */
+	uint64_t lun;
+	bool listed;       /* by the last REPORT LUNS */
+	struct task *inquiry_task; /* the running INQUIRY, or NULL */
+	char why[96];
+};
+
+static struct skipped_lun *find(const struct nexus *nexus, uint64_t lun)
+{
+	struct skipped_lun *entry;
+
+	list_for_each(entry, &nexus->left_out.units, node)
+		if (entry->lun == lun)
+			return entry;
+	return NULL;
+}
+
+static void free_entry(struct nexus *nexus, struct skipped_lun *entry)
+{
+	if (entry->inquiry_task) {
+		task_orphan(entry->inquiry_task);
+		nexus->left_out.looks--;
+	}
+	list_remove(&entry->node);
+	free(entry);
+}
+
+static void emit_event(const struct nexus *nexus, enum manager_event_level level, const char *text)
+{
+	char name[16];
+
+	snprintf(name, sizeof(name), "%u", nexus->id);
+	events_report(nexus->manager->events, EVENT_LUN_UNSUPPORTED,
+		    &(struct event_subject){ level, "session", name, NULL, NULL }, "%s", text);
+}
+
+/* ---- adding and removing ---- */
+
+/*
+ * Common cases are logged only at debug level: most targets have a controller or nothing at LUN 0,
+ * most hosts have local drives, and a LUN that is being unmapped stays listed briefly.
+ */
+static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun *entry, bool is_management, bool gone)
+{
+	uint32_t number = 0;
+	char text[200];
+
+	scsi_lun_number(entry->lun, &number);
+	snprintf(text, sizeof(text), "LUN %u is left out: %s%s", number, entry->why,
+		 is_management ? "; management-units = yes in [claim] takes it" : "");
+	if (nexus->kind == NEXUS_ISCSI && !gone && (number != 0 || is_management))
+		emit_event(nexus, MANAGER_EVENT_INFO, text);
+	else
+		log_line(LOG_LEVEL_DEBUG, "session %u: %s", nexus->id, text);
+}
+
+void skipped_luns_add(struct nexus *nexus, uint64_t lun, const struct dsm_product *product,
+		  const struct fault *fault)
+{
+	const bool is_management = dsm_product_is_management(product);
+	struct skipped_lun *entry = find(nexus, lun);
+	char why[sizeof(entry->why)];
+
+	if (is_management)
+		snprintf(why, sizeof(why), "%s %s, for managing the array", product->vendor,
+			 product->product);
+	else if (product->device_type != 0)
+		snprintf(why, sizeof(why), "%s", dsm_device_type_name(product->device_type));
+	else
+		snprintf(why, sizeof(why), "%.*s", (int)sizeof(why) - 1, fault->text);
+	if (!entry) {
+		entry = calloc(1, sizeof(*entry));
+		if (!entry)
+			return; /* the LUN is probed again after the next scan */
+		entry->lun = lun;
+		entry->listed = true;
+		list_append(&nexus->left_out.units, &entry->node);
+	}
+	if (strcmp(entry->why, why) == 0)
+		return;
+	memcpy(entry->why, why, sizeof(why));
+	log_skipped_lun(nexus, entry, is_management, fault->code == -ENODEV);
+}
+
+void skipped_luns_remove(struct nexus *nexus, uint64_t lun)
+{
+	struct skipped_lun *entry = find(nexus, lun);
+
+	if (entry)
+		free_entry(nexus, entry);
+}
+
+/* ---- rechecking the device type ---- */
+
+static bool is_disk(const struct nexus *nexus, const struct task *task,
+		    const struct plane_result *result)
+{
+	struct scsi_inquiry inquiry;
+
+	return result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD &&
+	       scsi_inquiry_decode(task->room->data, result->transferred, &inquiry) == 0 &&
+	       inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
+	       (nexus->manager->setup.config->claim.management_luns ||
+		!dsm_product_is_management(&inquiry.product));
+}
+
+static void on_inquiry_done(struct task *task, const struct plane_result *result)
+{
+	struct nexus *nexus = task->nexus;
+	const uint64_t lun = task->command.lun;
+	const bool found = is_disk(nexus, task, result);
+	struct skipped_lun *entry = find(nexus, lun);
+
+	entry->inquiry_task = NULL;
+	nexus->left_out.looks--;
+	task_free(task);
+	if (found && !path_at(nexus, lun))
+		path_found(nexus, lun);
+	nexus_settle(nexus);
+}
+
+static const struct task_ops inquiry_ops = { .data_bytes = SCSI_INQUIRY_BYTES, .step = on_inquiry_done };
+
+bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
+{
+	struct skipped_lun *entry = find(nexus, lun);
+	uint8_t cdb[SCSI_CDB_SIZE];
+	struct task *task;
+
+	if (!entry)
+		return false;
+	entry->listed = true;
+	task = entry->inquiry_task ? NULL : task_new(nexus, &inquiry_ops);
+	if (!task)
+		return true;
+	entry->inquiry_task = task;
+	nexus->left_out.looks++;
+	task_execute(task, lun, cdb, (uint8_t)scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES),
+		     SCSI_INQUIRY_BYTES, CHECK_TIMEOUT_MS);
+	return true;
+}
+
+/* ---- processing a LUN list ---- */
+
+void skipped_luns_begin(struct nexus *nexus)
+{
+	struct skipped_lun *entry;
+
+	list_for_each(entry, &nexus->left_out.units, node)
+		entry->listed = false;
+}
+
+void skipped_luns_end(struct nexus *nexus)
+{
+	struct skipped_lun *entry, *after;
+
+	list_for_each_safe(entry, after, &nexus->left_out.units, node)
+		if (!entry->listed)
+			free_entry(nexus, entry);
+}
+
+void skipped_luns_set_counts(struct nexus *nexus, uint32_t beyond, uint32_t unknown)
+{
+	struct left_out *left = &nexus->left_out;
+	char text[160];
+
+	if (beyond > 0 && left->beyond == 0) {
+		snprintf(text, sizeof(text), "%u LUNs are left out: a session has %u at most",
+			 beyond, DSM_SCAN_LUNS_MAX);
+		emit_event(nexus, MANAGER_EVENT_WARNING, text);
+	}
+	if (unknown > 0 && left->unknown == 0) {
+		snprintf(text, sizeof(text),
+			 "%u LUNs are left out: they are addressed in a way that pathd does not know",
+			 unknown);
+		emit_event(nexus, MANAGER_EVENT_WARNING, text);
+	}
+	left->beyond = beyond;
+	left->unknown = unknown;
+}
+
+void skipped_luns_stop(struct nexus *nexus)
+{
+	struct skipped_lun *entry;
+
+	list_for_each(entry, &nexus->left_out.units, node)
+		if (entry->inquiry_task)
+			task_orphan(take(entry->inquiry_task));
+	nexus->left_out.looks = 0;
+}
+
+void skipped_luns_free(struct nexus *nexus)
+{
+	struct skipped_lun *entry, *after;
+
+	list_for_each_safe(entry, after, &nexus->left_out.units, node)
+		free_entry(nexus, entry);
+}
+
+/* ---- human-readable summary ---- */
+
+__attribute__((format(printf, 3, 4))) static void add(char *text, size_t size, const char *format,
+						      ...)
+{
+	const size_t length = strlen(text);
+	va_list arguments;
+
+	if (length + 3 > size)
+		return;
+	if (length > 0)
+		memcpy(text + length, "; ", 3);
+	va_start(arguments, format);
+	vsnprintf(text + strlen(text), size - strlen(text), format, arguments);
+	va_end(arguments);
+}
+
+void skipped_luns_format(const struct nexus *nexus, char *text, size_t size)
+{
+	const struct left_out *left = &nexus->left_out;
+	const struct skipped_lun *entry;
+	uint32_t number = 0;
+	size_t count = 0;
+
+	text[0] = '\0';
+	list_for_each(entry, &left->units, node) {
+		scsi_lun_number(entry->lun, &number);
+		if (count++ < SHOWN_MAX)
+			add(text, size, "LUN %u: %s", number, entry->why);
+	}
+	if (count > SHOWN_MAX)
+		add(text, size, "%zu more that are no disks", count - SHOWN_MAX);
+	if (left->unwanted > 0)
+		add(text, size, "%u not attached", left->unwanted);
+	if (left->beyond > 0)
+		add(text, size, "%u beyond the first %u", left->beyond, DSM_SCAN_LUNS_MAX);
+	if (left->unknown > 0)
+		add(text, size, "%u addressed in an unknown way", left->unknown);
+}

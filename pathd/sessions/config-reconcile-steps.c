@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include "config-reconcile-steps.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+
+/* ---- steps ---- */
+
+struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *whole, const char *detail)
+{
+	struct reconcile_step *step = calloc(1, sizeof(*step));
+
+	if (!step) {
+		command_fail(whole, &(struct fault){ .code = -ENOMEM,
+							     .text = "no memory for what the files say" });
+		return NULL;
+	}
+	step->manager = manager;
+	step->whole = command_hold(whole);
+	step->detail = detail;
+	list_append(&manager->config_steps, &step->node);
+	return step;
+}
+
+void reconcile_step_free(struct reconcile_step *step)
+{
+	list_remove(&step->node);
+	free(step);
+}
+
+void reconcile_free_steps(struct manager *manager)
+{
+	while (!list_empty(&manager->config_steps))
+		reconcile_step_free(list_first(&manager->config_steps, struct reconcile_step, node));
+}
+
+void reconcile_continue(struct manager *manager, struct command *whole, bool is_map_step)
+{
+	const struct reconcile_step *step;
+	struct reconcile_step *maps; /* placeholder step, pending until all map steps have started */
+	bool last = whole && !is_map_step && !manager->closing;
+
+	list_for_each(step, &manager->config_steps, node)
+		last &= step->whole != whole || step->is_map_step;
+	maps = last ? reconcile_step_new(manager, whole, NULL) : NULL;
+	if (last)
+		reconcile_map_settings(manager, whole);
+	if (maps) {
+		reconcile_step_free(maps);
+		command_release(whole);
+	}
+	reconcile_report_unknown(manager, whole);
+}
+
+void reconcile_step_done(void *owner, const struct fault *fault)
+{
+	struct reconcile_step *step = owner;
+	struct manager *manager = step->manager;
+	struct command *whole = step->whole;
+	const bool is_map_step = step->is_map_step;
+
+	command_part(whole, step->object, fault ? NULL : step->detail, fault);
+	list_remove(&step->node); /* ->then must not see this step as pending */
+	if (step->then && (step->always || !fault))
+		step->then(step);
+	reconcile_step_free(step);
+	reconcile_continue(manager, whole, is_map_step);
+	command_release(whole);
+}
+
+struct manager_reply reconcile_step_reply(struct reconcile_step *step)
+{
+	return (struct manager_reply){ .done = reconcile_step_done, .owner = step };
+}
+
+void reconcile_step_started(struct reconcile_step *step, int code, const struct fault *fault)
+{
+	if (code < 0)
+		reconcile_step_done(step, fault);
+}
+
+/* ---- options ---- */
+
+struct manager_login_options reconcile_interfaces(const struct config_object_login *login, const char *from[LOGIN_INTERFACES_MAX])
+{
+	_Static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX, "a file says as many as a command");
+	for (size_t i = 0; i < login->from_count; i++)
+		from[i] = login->from[i];
+	return (struct manager_login_options){ .from = from, .from_count = login->from_count };
+}
+
+void reconcile_options_wipe(struct reconcile_options *declared)
+{
+	secret_wipe(&declared->secret);
+	secret_wipe(&declared->target_secret);
+}
+
+static bool is_mutual(const struct config_object_login *login)
+{
+	return login->target_user[0] || login->target_secret_file[0];
+}
+
+int reconcile_options_read(const struct manager *manager, const struct config_object *wish,
+		      struct reconcile_options *out, struct fault *fault)
+{
+	const struct secret_key *key = manager->setup.secret_key;
+	const struct config_object_login *login = &wish->login;
+
+	out->options = reconcile_interfaces(login, out->from);
+	out->options.values = login->values;
+	out->options.sessions = login->sessions;
+	out->options.persistent = true;
+	out->options.file = wish->file;
+	out->options.found = login->portal_count == 0;
+	out->options.one_way = login->one_way;
+	if (!login->secret_file[0])
+		return 0;
+	out->options.has_auth = true;
+	out->options.auth = is_mutual(login) ? STORE_AUTH_MUTUAL : STORE_AUTH_CHAP;
+	out->options.user = login->user[0] ? login->user : NULL;
+	out->options.secret = &out->secret;
+	out->options.target_user = login->target_user[0] ? login->target_user : NULL;
+	out->options.target_secret = &out->target_secret;
+	if (secret_unseal(key, &login->secret, &out->secret, fault) < 0)
+		return fault->code;
+	return secret_unseal(key, &login->target_secret, &out->target_secret, fault);
+}
+
+bool reconcile_options_match(struct manager *manager, const struct store_options *options,
+		       const struct config_object *wish)
+{
+	cleanup(reconcile_options_wipe) struct reconcile_options declared = { 0 };
+	struct store_options requested;
+
+	if (reconcile_options_read(manager, wish, &declared, NULL) < 0 ||
+	    options_from_login(manager, &declared.options, &requested, NULL) < 0)
+		return false;
+	/*
+	 * The default target secret may have been set or removed since the login. That does not
+	 * change existing logins.
+	 */
+	if (!is_mutual(&wish->login) && !wish->login.one_way &&
+	    options->credentials.auth != STORE_AUTH_NONE)
+		requested.credentials.auth = options->credentials.auth;
+	return options_omitted(options, &requested) == 0 && options_contain(manager, options, &requested);
+}
+
+bool reconcile_has_secrets(const struct config_object *wish)
+{
+	return !wish->login.secret_file[0] || wish->login.secret.length > 0;
+}

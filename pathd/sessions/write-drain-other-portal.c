@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Write drain (see write-drain.h) through another portal or interface.
+ *
+ * The portal of a failed session does not respond, but the target may still execute the commands
+ * that it received. A login with the same ISID through another portal of the same portal group, or
+ * to the same portal through another interface, is the same I_T nexus. It reinstates the session
+ * (RFC 7143, 6.3.5), so the target accepts no more commands from the old connection. Commands that
+ * it has already accepted may still be running, so each LUN also gets a barrier. The temporary
+ * session is then logged out.
+ */
+#include "write-drain.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "barrier.h"
+#include "base/array.h"
+#include "base/cleanup.h"
+#include "pathd/log.h"
+
+#define ATTEMPT_MS 1000 /* our limit for each login */
+
+/*
+ * If the open-nexus record has no portal group, the group of the session's portal is the best
+ * guess.
+ */
+static bool is_failed_group(const struct write_drain *drain, uint32_t portal_group)
+{
+	const uint32_t failed = drain->portal_group != STORE_GROUP_UNKNOWN ? drain->portal_group :
+									   session_portal_group(drain->session);
+
+	return portal_group == failed && failed != STORE_GROUP_UNKNOWN;
+}
+
+static bool same_group(const struct write_drain *drain, const struct session *other)
+{
+	return other->target == drain->session->target && is_failed_group(drain, session_portal_group(other));
+}
+
+static struct write_drain_route route_of(const struct session *session)
+{
+	struct write_drain_route route = { .address = session->identity.address };
+
+	strcpy(route.from, session->identity.from);
+	return route;
+}
+
+static bool same_route(const struct write_drain_route *a, const struct write_drain_route *b)
+{
+	return iscsi_address_equal(&a->address, &b->address) && strcmp(a->from, b->from) == 0;
+}
+
+static bool listed(const struct write_drain_other_portal *elsewhere, const struct write_drain_route *route)
+{
+	for (size_t i = 0; i < elsewhere->count; i++)
+		if (same_route(&elsewhere->ways[i], route))
+			return true;
+	return false;
+}
+
+/* The state alone is not enough: a session is also up if REPORT LUNS failed. */
+static bool has_lun_list(const struct session *session)
+{
+	return session->nexus.state == MANAGER_SESSION_UP && session->nexus.listed;
+}
+
+/*
+ * Copies the LUN list of @other. Within a portal group, a target presents the same LUNs to an
+ * initiator.
+ */
+static void copy_lun_list(struct write_drain *drain, const struct session *other)
+{
+	const struct path *path;
+
+	list_for_each(path, &other->nexus.paths, node)
+		if (write_drain_add_lun(drain, path->lun, path->dsm.unit.geometry.block_bytes, 0) < 0)
+			return;
+	drain->complete = true;
+}
+
+/*
+ * Collects the routes of other logged-in sessions in the same portal group, except the failed
+ * route.
+ */
+static void collect_routes(struct write_drain *drain)
+{
+	const struct session *failed = drain->session;
+	const bool needs_lun_list = !drain->complete;
+	const struct write_drain_route failed_route = route_of(failed);
+	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
+	const struct session *other;
+
+	elsewhere->count = 0;
+	elsewhere->next = 0;
+	list_for_each(other, &drain->manager->sessions, node) {
+		const struct write_drain_route route = route_of(other);
+
+		if (elsewhere->count == WRITE_DRAIN_ROUTES_MAX)
+			return;
+		if (other->nexus.number == 0 || !same_group(drain, other) ||
+		    same_route(&failed_route, &route) || listed(elsewhere, &route))
+			continue;
+		if (needs_lun_list && !has_lun_list(other))
+			continue;
+		if (!drain->complete)
+			copy_lun_list(drain, other);
+		elsewhere->ways[elsewhere->count++] = route;
+	}
+}
+
+void write_drain_login_stop(struct write_drain *drain)
+{
+	login_driver_cancel(take(drain->elsewhere.driver));
+	barrier_cancel(take(drain->elsewhere.barrier));
+}
+
+bool write_drain_login_running(const struct write_drain *drain)
+{
+	return drain->elsewhere.driver || drain->elsewhere.barrier;
+}
+
+bool write_drain_login_connected(const struct write_drain *drain)
+{
+	return drain->elsewhere.barrier || login_driver_is_connected(drain->elsewhere.driver);
+}
+
+/* ---- the barrier ---- */
+
+static void try_next(struct write_drain *drain);
+
+static const char *portal_name(const struct write_drain *drain)
+{
+	return drain->elsewhere.ways[drain->elsewhere.next - 1].address.host;
+}
+
+static void on_outstanding(void *owner, uint64_t lun, bool out)
+{
+	write_drain_set_barrier(owner, write_drain_find_lun(owner, lun), out);
+}
+
+static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
+{
+	struct write_drain *drain = owner;
+	struct write_drain_lun *entry = write_drain_find_lun(drain, lun);
+
+	if (fault)
+		write_drain_set_barrier(drain, entry, false);
+	else
+		write_drain_finish_lun(drain, entry, true);
+	if (fault)
+		log_line(LOG_LEVEL_INFO, "session %u: %s cannot tell whether lost writes are over: %s",
+			 drain->session_id, portal_name(drain), fault->text);
+}
+
+static void on_barrier(void *owner, const struct fault *fault)
+{
+	struct write_drain *drain = owner;
+	struct session *session = drain->session;
+	char name[16];
+
+	drain->elsewhere.barrier = NULL;
+	for (size_t i = 0; i < drain->count; i++)
+		write_drain_set_barrier(drain, &drain->units[i], false);
+	if (fault || !drain->elsewhere.same_nexus) {
+		try_next(drain);
+		return;
+	}
+	snprintf(name, sizeof(name), "%u", drain->session_id);
+	events_report(drain->manager->events, EVENT_SESSION_REINSTATED_ELSEWHERE,
+		    &(struct event_subject){ MANAGER_EVENT_INFO, "session", name, NULL, NULL },
+		    "%s gave up nexus %u, told through %s", session->target->name, drain->nexus,
+		    portal_name(drain));
+	session->retry.other_portal_done = true;
+	write_drain_check_done(drain);
+	session_on_drain_attempt(session);
+}
+
+static const struct barrier_events barrier_events = {
+	.out = on_outstanding,
+	.unit = on_lun_done,
+	.ended = on_barrier,
+};
+
+/*
+ * Consumes @fd. If the login created a different I_T nexus, it did not reinstate the failed
+ * session, so it is only logged out.
+ */
+static int start_barriers(struct write_drain *drain, int fd, const struct iscsi_negotiated *negotiated)
+{
+	const struct plane_session_timers timers = session_timers(drain->session);
+	cleanup(freep) struct barrier_lun *units = calloc(drain->count + 1, sizeof(*units));
+	struct fault fault;
+	size_t count = 0;
+
+	if (!units) {
+		close(fd);
+		return -ENOMEM;
+	}
+	for (size_t i = 0; i < drain->count; i++) {
+		const struct write_drain_lun *entry = &drain->units[i];
+
+		if (drain->elsewhere.same_nexus && !entry->over)
+			units[count++] = (struct barrier_lun){ entry->lun, entry->block_bytes };
+	}
+	return barrier_start(drain->manager->setup.event, fd, negotiated, units, count,
+			     timers.path_timeout_ms, &barrier_events, drain,
+			     &drain->elsewhere.barrier, &fault);
+}
+
+/* ---- the logins ---- */
+
+static void drain_on_connection(struct write_drain *drain, int fd, const struct iscsi_negotiated *negotiated)
+{
+	drain->elsewhere.parts = 0;
+	/* The portal may have changed its group, or redirected the login to another group. */
+	drain->elsewhere.same_nexus =
+		negotiated->has_portal_group && is_failed_group(drain, negotiated->portal_group);
+	if (start_barriers(drain, fd, negotiated) < 0)
+		try_next(drain);
+}
+
+static void on_login(void *owner, const struct login_result *result)
+{
+	struct write_drain *drain = owner;
+
+	drain->elsewhere.driver = NULL;
+	if (result->fault) {
+		drain->slow = result->slow;
+		if (previous_credentials_try_next(drain->session, result->retry, result->fault))
+			drain->elsewhere.next--;
+		try_next(drain);
+		return;
+	}
+	drain_on_connection(drain, result->fd, result->negotiated);
+}
+
+void write_drain_own_portal(struct session *session, int fd, const struct iscsi_negotiated *negotiated)
+{
+	struct write_drain_other_portal *elsewhere = &session->drain->elsewhere;
+
+	/*
+	 * A drain through another portal may still be running. This login is the same nexus and has
+	 * replaced it.
+	 */
+	write_drain_login_stop(session->drain);
+	session->drain->logged_in = true;
+	elsewhere->ways[0] = route_of(session);
+	elsewhere->count = elsewhere->next = 1;
+	drain_on_connection(session->drain, fd, negotiated);
+}
+
+/* Starts a login on the next route. Returns false if no route is left. */
+static bool log_in_next(struct write_drain *drain)
+{
+	struct manager *manager = drain->manager;
+	struct write_drain_other_portal *elsewhere = &drain->elsewhere;
+
+	while (elsewhere->next < elsewhere->count) {
+		const struct write_drain_route *route = &elsewhere->ways[elsewhere->next++];
+		struct login_plan plan;
+		struct fault fault;
+		int code = session_plan(drain->session, &plan, &fault);
+
+		plan.address = route->address;
+		strcpy(plan.from, route->from);
+		plan.login_timeout_ms = MIN_OF(plan.login_timeout_ms, (uint32_t)ATTEMPT_MS);
+		plan.response_timeout_ms = MIN_OF(plan.response_timeout_ms, plan.login_timeout_ms);
+		plan.offer.header_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
+		plan.offer.data_digest = ISCSI_DIGEST_OFFER_NONE_CRC32C;
+		if (code == 0)
+			code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
+						  on_login, drain, &elsewhere->driver, &fault);
+		login_plan_wipe(&plan);
+		if (code == 0)
+			return true;
+	}
+	return false;
+}
+
+static void try_next(struct write_drain *drain)
+{
+	if (!log_in_next(drain))
+		session_on_drain_attempt(drain->session);
+}
+
+bool write_drain_other_portal(struct session *session)
+{
+	struct write_drain *drain = session->drain;
+
+	if (!drain || write_drain_group_changed(drain) || write_drain_login_running(drain) || session->retry.other_portal_done)
+		return false;
+	collect_routes(drain);
+	return log_in_next(drain);
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Write drain: confirmation that the unacknowledged writes of a failed I_T nexus have finished.
+ *
+ * The target may still execute such a write, which would overwrite newer data if the write had
+ * already been resent on another path. So the data plane holds these writes until the drain
+ * releases them, LUN by LUN. The confirmation is a barrier, an ORDERED read (dsm-barrier.h), sent
+ * after the session was reinstated. On LIO the reinstating login is sufficient. A crash recovery
+ * drain does the same for the writes of a previous daemon that was killed.
+ *
+ * This header is for proof*.c, write-drain-outage.c and task-barrier.c.
+ */
+#pragma once
+
+#include "sessions.h"
+
+#define WRITE_DRAIN_ROUTES_MAX 4 /* our limit: alternative routes tried per round */
+
+/** A LUN that has unacknowledged writes. */
+struct write_drain_lun {
+	uint64_t lun;
+	uint32_t block_bytes; /* 0: unknown */
+	/* path that sent the writes; a new path at this LUN is another logical unit. 0: none */
+	uint32_t path_id;
+	struct task *task;    /* barrier on the session itself, or NULL */
+	bool over;            /* drained or timed out; the data plane was notified */
+	uint64_t since_ms;    /* start of the wait */
+	/* since when the data plane pauses the LUN for a barrier; 0: not paused */
+	uint64_t barrier_ms;
+	unsigned int silent;  /* consecutive timer ticks without a response from the portal group */
+	bool paused;          /* at the last tick, no path could have taken a write */
+	bool blocks_map;      /* kernel data plane: the map's paths stay disabled until ->over */
+	char wwid[STORE_WWID_SIZE]; /* of the LUN's map; "": none, or not known */
+};
+
+/** A route for a drain login: a portal and an outgoing interface, as in struct login_plan. */
+struct write_drain_route {
+	struct iscsi_address address;
+	char from[PLANE_FROM_SIZE];
+};
+
+/** State of a drain on a temporary connection, usually through another portal or interface. */
+struct write_drain_other_portal {
+	struct login_driver *driver;
+	struct barrier *barrier;
+	bool same_nexus; /* the login reached the portal group of the failed nexus */
+	unsigned int parts; /* timer ticks since the barriers were started */
+	struct write_drain_route ways[WRITE_DRAIN_ROUTES_MAX];
+	size_t count;
+	size_t next;
+};
+
+struct write_drain {
+	struct list node; /* in manager->write_drains */
+	struct manager *manager;
+	struct session *session; /* NULL: no session, so the drain can only time out */
+	uint32_t session_id;
+	uint32_t nexus; /* failed nexus, including all earlier ones; 0: only a previous daemon's */
+	uint32_t portal_group;   /* where the writes were sent: a tag or STORE_GROUP_* */
+	bool reinstated;         /* the session has logged in again as the same I_T nexus */
+	bool slow; /* the last failed login did reach the target (login_result.slow) */
+	bool logged_in;          /* the last login at its own portal succeeded, to send the barriers only */
+	bool released;           /* kernel data plane: the held I/O was returned to the blocked maps */
+	uint64_t since_ms;
+	bool told;               /* the warning about a long drain was emitted */
+	bool recalled;           /* crash recovery: the writes are from a previous daemon */
+	struct store_isid row;   /* key of the open-nexus record that it holds without a session */
+	bool complete;           /* ->units is complete; crash recovery must first list the LUNs */
+	unsigned int silent;     /* as in struct write_drain_lun, until ->complete */
+	bool paused;             /* likewise */
+	bool lun_list_timed_out;       /* listing the LUNs timed out, and an event reported it */
+	sd_event_source *timer;
+	struct write_drain_other_portal elsewhere;
+	struct write_drain_lun *units;
+	size_t count;
+};
+
+/**
+ * Returns true if the session has since logged in to another portal group. It is then a different
+ * I_T nexus and cannot confirm the drain.
+ */
+static inline bool write_drain_group_changed(const struct write_drain *drain)
+{
+	return drain->portal_group == STORE_GROUP_SEVERAL;
+}
+
+/**
+ * Merges two portal group values, each a tag or STORE_GROUP_*. Different tags give
+ * STORE_GROUP_SEVERAL.
+ */
+uint32_t write_drain_merge_groups(uint32_t a, uint32_t b);
+/**
+ * Returns the portal group tag from the last login or else from discovery, or STORE_GROUP_UNKNOWN.
+ */
+uint32_t session_portal_group(const struct session *session);
+
+/** Returns the drain's entry for @lun, or NULL. */
+struct write_drain_lun *write_drain_find_lun(const struct write_drain *drain, uint64_t lun);
+/**
+ * Notifies the data plane whether a barrier for @entry is outstanding (@out), through any portal.
+ */
+void write_drain_set_barrier(struct write_drain *drain, struct write_drain_lun *entry, bool out);
+/**
+ * Marks @entry as finished and lets the data plane release its writes.
+ * @confirmed: true if the old writes are known to have finished, false after a timeout
+ */
+void write_drain_finish_lun(struct write_drain *drain, struct write_drain_lun *entry, bool confirmed);
+/** Completes and frees the drain if all its LUNs are finished. Returns true if it still exists. */
+bool write_drain_check_done(struct write_drain *drain);
+
+/**
+ * Adds a LUN to the drain, or resets its entry. @path_id is 0 if no path is known. Returns 0 or
+ * -ENOMEM.
+ */
+int write_drain_add_lun(struct write_drain *drain, uint64_t lun, uint32_t block_bytes, uint32_t path_id);
+/**
+ * Creates a crash recovery drain for a nexus that a previous daemon left open. Returns 0 or
+ * -ENOMEM.
+ */
+int crash_recovery_add_drain(struct manager *manager, const struct store_open_nexus *nexus);
+
+/* write-drain-outage.c */
+/** The map of @entry's LUN, or NULL. */
+struct map *drain_map(const struct write_drain *drain, const struct write_drain_lun *entry);
+/**
+ * Is reinstate-timeout paused, because no path could take a write to the LUN?
+ * @entry: NULL after a crash, while the session's LUNs are not known
+ */
+bool drain_is_paused(const struct write_drain *drain, const struct write_drain_lun *entry);
+/** Sends a check on each usable path of @entry's map, so that a failed idle path is detected. */
+void drain_check_paths(const struct write_drain *drain, const struct write_drain_lun *entry);
+/** Starts the session's next login now, without the reconnect backoff. */
+void drain_reconnect(struct session *session);
+/** Kernel data plane: blocks the maps that have no path, and releases the held I/O if all are blocked. */
+void drain_release(struct write_drain *drain);
+/** Calls drain_release() for each drain that holds writes of @map. */
+void drains_release_map(const struct map *map);
+/** Must the paths of @map stay disabled? */
+bool drains_block_map(const struct map *map);
+
+/* crash-recovery.c */
+/**
+ * Schedules a new check of the unpublished maps that may be waiting for this crash recovery drain.
+ */
+void crash_recovery_recheck_maps(const struct write_drain *drain);
+/**
+ * Called when a crash recovery drain is freed, because it has finished or the daemon is exiting.
+ */
+void crash_recovery_on_drain_freed(const struct write_drain *drain);
+/**
+ * Called when any drain is freed. Deletes the open-nexus record if no session or other drain needs
+ * it, or updates it to cover only the writes of the session.
+ */
+void write_drain_release_record(const struct write_drain *drain);
+
+/* crash-recovery-unlisted-luns.c */
+/**
+ * Marks all known maps as possibly having old writes. Called at startup if open-nexus records
+ * exist.
+ */
+void unlisted_luns_init(struct manager *manager);
+void unlisted_luns_free(struct manager *manager);
+/**
+ * Returns the LUN of a crash recovery drain that @path, which may belong to any session, reaches;
+ * or NULL.
+ */
+const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drain *drain, const struct path *path);
+/**
+ * Called once a crash recovery drain has its LUN list. If the LUN of @record is not on it, no
+ * barrier can be sent, and the map has to wait for reinstate-timeout.
+ */
+void unlisted_luns_check_map(const struct write_drain *drain, struct map_record *record);
+/** Returns true if the map of @record is waiting for that timeout. */
+bool unlisted_luns_block_map(const struct manager *manager, const struct map_record *record);
+/** Returns true if any map of @target_name (NULL: of any target) is waiting for that timeout. */
+bool unlisted_luns_block_target(const struct manager *manager, const char *target_name);
+/** Called when the map of @record is published. Emits a warning if its drain was not confirmed. */
+void unlisted_luns_on_map_open(struct manager *manager, struct map_record *record);
+
+/* write-drain-other-portal.c */
+void write_drain_login_stop(struct write_drain *drain);
+/** Returns true while a login or barrier is running on the temporary connection. */
+bool write_drain_login_running(const struct write_drain *drain);
+/** Returns true if the temporary connection has reached the target. */
+bool write_drain_login_connected(const struct write_drain *drain);
+
+/* task-barrier.c */
+/** Starts a barrier for @entry through @path, on the reinstated session itself. */
+void task_barrier(struct path *path, struct write_drain *drain, struct write_drain_lun *entry);
